@@ -70,7 +70,7 @@ final class ArgosyDriver implements Driver {
 
     private final Setup setup;
     private final ArgosyClient client;
-    private final Optional<ArgosyAdmin> admin;
+    private final Optional<BenchmarkTopicAdmin> admin;
 
     ArgosyDriver(Setup setup) {
         for (String option : setup.options().keySet()) {
@@ -81,7 +81,7 @@ final class ArgosyDriver implements Driver {
         this.setup = setup;
         // This client makes only metadata requests, so it can have a long timeout.
         this.client = client(setup).requestTimeout(METADATA_TIMEOUT).build();
-        this.admin = file(setup, "secretFile").map(secret -> new ArgosyAdmin(client, secret, peerFiles(setup)));
+        this.admin = file(setup, "secretFile").map(secret -> new BenchmarkTopicAdmin(client, secret, peerFiles(setup)));
     }
 
     /** The type of the messages that are sent. */
@@ -413,7 +413,7 @@ final class ArgosyDriver implements Driver {
 
     @Override
     public void close() {
-        admin.ifPresent(ArgosyAdmin::close);
+        admin.ifPresent(BenchmarkTopicAdmin::close);
         client.close();
     }
 }

@@ -49,7 +49,7 @@ final class BacklogReadBenchmark {
     }
 
     /** @param slice the interval from the first message to the last */
-    private record Drained(MeasurementInterval slice, double firstMillis) {}
+    private record Drained(IntervalMeasurements slice, double firstMillis) {}
 
     private Drained drain(TargetTopics target, long expected) throws Exception {
         LongAdder received = new LongAdder();
@@ -73,7 +73,7 @@ final class BacklogReadBenchmark {
             double firstMillis = (System.nanoTime() - startNanos) / 1e6;
             ResourceUsageMeter.OpenInterval stretch = bed.meter().begin();
             boolean complete = done.await(SECONDS_MAX, TimeUnit.SECONDS);
-            MeasurementInterval slice = stretch.end(received.sum(), 0);
+            IntervalMeasurements slice = stretch.end(received.sum(), 0);
             if (!complete) {
                 bed.printProgress("only %,d of %,d messages within %d s", received.sum(), expected, SECONDS_MAX);
             }

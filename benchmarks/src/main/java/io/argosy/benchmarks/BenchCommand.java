@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
             BenchManyQueuesCommand.class,
             BenchIdleCommand.class,
             BenchOverloadCommand.class,
-            BenchMixedLoadCommand.class,
+            BenchBacklogImpactCommand.class,
             BenchMachineLimitsCommand.class,
             BenchReportCommand.class
         },

@@ -16,13 +16,16 @@ import org.HdrHistogram.Histogram;
 record BenchmarkContext(
         Driver driver,
         ResourceUsageMeter meter,
-        BenchmarkDurations timing,
+        WarmUpAndMeasureTimes timing,
         Optional<NodeControlScript> control,
         List<String> topics)
         implements AutoCloseable {
 
     BenchmarkContext(
-            Driver driver, ResourceUsageMeter meter, BenchmarkDurations timing, Optional<NodeControlScript> control) {
+            Driver driver,
+            ResourceUsageMeter meter,
+            WarmUpAndMeasureTimes timing,
+            Optional<NodeControlScript> control) {
         this(driver, meter, timing, control, new ArrayList<>());
     }
 
@@ -126,7 +129,7 @@ record BenchmarkContext(
             long failedBefore = counters.failedCount();
             ResourceUsageMeter.OpenInterval stretch = meter.begin();
             DeadlineSleeper.until(System.nanoTime() + timing.slice().toNanos());
-            MeasurementInterval slice =
+            IntervalMeasurements slice =
                     stretch.end(counters.doneCount() - doneBefore, counters.failedCount() - failedBefore);
             Histogram latencies = counters.takeLatencies();
             slices.add(slice);

@@ -46,7 +46,7 @@ final class BenchmarkOptions {
     @SuppressWarnings("UnusedVariable") // OptionDefaults reads this option through picocli.
     private @Nullable String profile;
 
-    private @Nullable OptionDefaults defaults;
+    private @Nullable ConnectionOptionDefaults defaults;
 
     @Option(
             names = "--driver",
@@ -147,8 +147,8 @@ final class BenchmarkOptions {
 
     /** Runs the benchmark and prints its result. */
     int run(Map<String, String> parameters, Measurement measurement) throws Exception {
-        BenchmarkDurations timing =
-                new BenchmarkDurations(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
+        WarmUpAndMeasureTimes timing =
+                new WarmUpAndMeasureTimes(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
         ResourceUsageMeter meter = meter();
         try (Driver opened = open(Map.of());
                 BenchmarkContext bed = new BenchmarkContext(
@@ -165,7 +165,8 @@ final class BenchmarkOptions {
     }
 
     /** Prints a result, and appends it to the results file if one was given. */
-    void report(Map<String, String> parameters, BenchmarkDurations timing, BenchmarkResult result) throws IOException {
+    void report(Map<String, String> parameters, WarmUpAndMeasureTimes timing, BenchmarkResult result)
+            throws IOException {
         BenchmarkResultLine line = new BenchmarkResultLine(
                 command.name(), labels, Instant.now(), driver, options, parameters, timing, result);
         command.commandLine().getOut().print(format == Format.JSON ? line.json() + "\n" : line.table());
@@ -179,8 +180,8 @@ final class BenchmarkOptions {
         return new ResourceUsageMeter(pids());
     }
 
-    BenchmarkDurations timing() {
-        return new BenchmarkDurations(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
+    WarmUpAndMeasureTimes timing() {
+        return new WarmUpAndMeasureTimes(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
     }
 
     /** Opens another driver for the system, with additional driver options. */
@@ -256,7 +257,7 @@ final class BenchmarkOptions {
      */
     private Optional<String> given(@Nullable String here, String option) {
         return Optional.ofNullable(here)
-                .or(() -> OptionDefaults.given(command, option))
+                .or(() -> ConnectionOptionDefaults.given(command, option))
                 .or(() -> defaults().of(option))
                 .filter(text -> !text.isBlank());
     }
@@ -264,9 +265,9 @@ final class BenchmarkOptions {
     /**
      * Returns the option defaults. They are read once, so that a profile change cannot switch clusters during a run.
      */
-    private OptionDefaults defaults() {
+    private ConnectionOptionDefaults defaults() {
         if (defaults == null) {
-            defaults = OptionDefaults.ofCommand(command);
+            defaults = ConnectionOptionDefaults.ofCommand(command);
         }
         return defaults;
     }

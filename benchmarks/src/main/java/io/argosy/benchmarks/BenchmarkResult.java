@@ -22,11 +22,11 @@ final class BenchmarkResult {
     /** Adds the throughput, CPU use and failures of the measurement intervals. */
     BenchmarkResult with(MeasurementSeries measured, int bodyBytes) {
         slices = Optional.of(measured);
-        MeasurementInterval total = measured.total();
+        IntervalMeasurements total = measured.total();
         with("messagesPerSecond", total.rate());
         with("megabytesPerSecond", total.rate() * bodyBytes / 1e6);
         double[] rates = measured.counted().stream()
-                .mapToDouble(MeasurementInterval::rate)
+                .mapToDouble(IntervalMeasurements::rate)
                 .sorted()
                 .toArray();
         with("slowestSlicePerSecond", rates[0]);

@@ -14,7 +14,7 @@ record BenchmarkResultLine(
         String driver,
         Map<String, String> options,
         Map<String, String> parameters,
-        BenchmarkDurations timing,
+        WarmUpAndMeasureTimes timing,
         BenchmarkResult result) {
 
     private static final int FORMAT = 1;

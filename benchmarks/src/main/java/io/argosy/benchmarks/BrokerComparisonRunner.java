@@ -37,7 +37,7 @@ final class BrokerComparisonRunner {
     interface Recorder {
         void record(
                 Kind kind,
-                ComparisonRow row,
+                ComparisonWorkload row,
                 String system,
                 int round,
                 Map<String, Double> figures,
@@ -97,19 +97,19 @@ final class BrokerComparisonRunner {
         if (parts.contains(Part.LATENCY)) {
             latency();
         }
-        stop(ComparisonRow.LATENCY, KAFKA);
-        stop(ComparisonRow.LATENCY, BASELINE);
+        stop(ComparisonWorkload.LATENCY, KAFKA);
+        stop(ComparisonWorkload.LATENCY, BASELINE);
         if (parts.contains(Part.REMOTING)) {
             singleSends();
         }
-        stop(ComparisonRow.SINGLE_SENDS, ROCKETMQ);
+        stop(ComparisonWorkload.SINGLE_SENDS, ROCKETMQ);
         if (parts.contains(Part.QUEUES)) {
             manyQueues();
         }
     }
 
     private void throughput() throws IOException, InterruptedException {
-        ComparisonRow row = ComparisonRow.THROUGHPUT_1K;
+        ComparisonWorkload row = ComparisonWorkload.THROUGHPUT_1K;
         alternate(row, List.of(batched(ARGOSY), batched(KAFKA)), (candidate, round) -> {
             warmUp(row, candidate);
             if (round > 0 && candidate.name.equals(ARGOSY)) {
@@ -121,9 +121,9 @@ final class BrokerComparisonRunner {
         for (String name : List.of(ARGOSY, KAFKA)) {
             small.add(new Candidate(name, system(name), batched(name).workload.withBodyBytes(100), NEXT_WORKLOAD));
         }
-        alternate(ComparisonRow.THROUGHPUT_100, small, (candidate, round) -> {
-            warmUp(ComparisonRow.THROUGHPUT_100, batched(candidate.name));
-            produce(ComparisonRow.THROUGHPUT_100, candidate, round, 8);
+        alternate(ComparisonWorkload.THROUGHPUT_100, small, (candidate, round) -> {
+            warmUp(ComparisonWorkload.THROUGHPUT_100, batched(candidate.name));
+            produce(ComparisonWorkload.THROUGHPUT_100, candidate, round, 8);
         });
     }
 
@@ -146,14 +146,14 @@ final class BrokerComparisonRunner {
                 candidates.add(new Candidate(name, system(name), paced, NEXT_WORKLOAD));
             }
         }
-        alternate(ComparisonRow.LATENCY, candidates, (candidate, round) -> {
+        alternate(ComparisonWorkload.LATENCY, candidates, (candidate, round) -> {
             Candidate batched = batched(candidate.name);
-            warmUp(ComparisonRow.LATENCY, batched);
+            warmUp(ComparisonWorkload.LATENCY, batched);
             if (round == 0) {
                 candidate.system.run(LoadWorkerRequest.deleteTopic(batched.workload));
                 candidate.system.settle();
             }
-            produce(ComparisonRow.LATENCY, candidate, round, 6);
+            produce(ComparisonWorkload.LATENCY, candidate, round, 6);
             drain(
                     candidate,
                     Workload.of(batched.workload.driver(), batched.workload.options(), "backlog" + round, 4),
@@ -166,9 +166,9 @@ final class BrokerComparisonRunner {
         ComparedSystem system = paced.system;
         system.run(LoadWorkerRequest.fill(backlog, (long) (BACKLOG_MESSAGES * settings.scale)));
         system.settle();
-        measure(ComparisonRow.DRAIN, paced, round, LoadWorkerRequest.drain(backlog));
+        measure(ComparisonWorkload.DRAIN, paced, round, LoadWorkerRequest.drain(backlog));
         measure(
-                ComparisonRow.LATENCY_DURING_DRAIN,
+                ComparisonWorkload.LATENCY_DURING_DRAIN,
                 paced,
                 round,
                 LoadWorkerRequest.produceDuringDrain(paced.workload, scaled(1), scaled(5)));
@@ -180,24 +180,24 @@ final class BrokerComparisonRunner {
         Workload single =
                 Workload.of(ROCKETMQ, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
         alternate(
-                ComparisonRow.SINGLE_SENDS,
+                ComparisonWorkload.SINGLE_SENDS,
                 List.of(
                         new Candidate(ARGOSY, system(ARGOSY), single, WarmUpPolicy.ofSeconds(60, 90)),
                         new Candidate(ROCKETMQ, system(ROCKETMQ), single, WarmUpPolicy.ofSeconds(130, 160))),
-                (candidate, round) -> produce(ComparisonRow.SINGLE_SENDS, candidate, round, 8));
+                (candidate, round) -> produce(ComparisonWorkload.SINGLE_SENDS, candidate, round, 8));
     }
 
     private void manyQueues() throws IOException, InterruptedException {
         Workload many = Workload.of(ARGOSY, ARGOSY_BATCHING, "many", 50_000).toEveryQueue();
         Workload few = Workload.of(ARGOSY, ARGOSY_BATCHING, "few", 8).toEveryQueue();
         alternate(
-                ComparisonRow.MANY_QUEUES,
+                ComparisonWorkload.MANY_QUEUES,
                 List.of(
                         new Candidate(ARGOSY, system(ARGOSY), many, WarmUpPolicy.ofSeconds(30, 45)),
                         new Candidate(FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.ofSeconds(10, 15))),
                 (candidate, round) -> {
-                    warmUp(ComparisonRow.MANY_QUEUES, batched(ARGOSY));
-                    produce(ComparisonRow.MANY_QUEUES, candidate, round, 8);
+                    warmUp(ComparisonWorkload.MANY_QUEUES, batched(ARGOSY));
+                    produce(ComparisonWorkload.MANY_QUEUES, candidate, round, 8);
                 });
     }
 
@@ -205,7 +205,7 @@ final class BrokerComparisonRunner {
      * Runs the task once per round for each candidate (a workload on a system), one candidate after another. Round 0 is
      * the warm-up and has no results.
      */
-    private void alternate(ComparisonRow row, List<Candidate> candidates, Task task)
+    private void alternate(ComparisonWorkload row, List<Candidate> candidates, Task task)
             throws IOException, InterruptedException {
         Map<String, Integer> failures = new HashMap<>();
         for (int round = 0; round <= settings.rounds; round++) {
@@ -232,7 +232,7 @@ final class BrokerComparisonRunner {
         }
     }
 
-    private void produce(ComparisonRow row, Candidate candidate, int round, double seconds)
+    private void produce(ComparisonWorkload row, Candidate candidate, int round, double seconds)
             throws IOException, InterruptedException {
         warmUp(row, candidate);
         if (round > 0) {
@@ -245,7 +245,7 @@ final class BrokerComparisonRunner {
         }
     }
 
-    private void measure(ComparisonRow row, Candidate candidate, int round, LoadWorkerRequest request)
+    private void measure(ComparisonWorkload row, Candidate candidate, int round, LoadWorkerRequest request)
             throws IOException, InterruptedException {
         Map<String, Double> figures = new HashMap<>(candidate.system.run(request));
         double deferredSeconds = candidate.system.settle();
@@ -258,7 +258,7 @@ final class BrokerComparisonRunner {
     }
 
     /** Does nothing if the running processes are already warm for the workload. */
-    private void warmUp(ComparisonRow row, Candidate candidate) throws IOException, InterruptedException {
+    private void warmUp(ComparisonWorkload row, Candidate candidate) throws IOException, InterruptedException {
         if (candidate.system.isWarm(candidate.workload)) {
             return;
         }
@@ -293,13 +293,13 @@ final class BrokerComparisonRunner {
     private void measureDisk(int round) throws IOException {
         try {
             Map<String, Double> figures = Map.of(ComparisonMetricNames.DISK, diskMegabytesPerSecond.call());
-            recorder.record(Kind.ROUND, ComparisonRow.DISK, MACHINE, round, figures, Map.of());
+            recorder.record(Kind.ROUND, ComparisonWorkload.DISK, MACHINE, round, figures, Map.of());
         } catch (Exception e) {
-            recordFailure(ComparisonRow.DISK, MACHINE, round, e);
+            recordFailure(ComparisonWorkload.DISK, MACHINE, round, e);
         }
     }
 
-    private void stop(ComparisonRow row, String name) throws IOException, InterruptedException {
+    private void stop(ComparisonWorkload row, String name) throws IOException, InterruptedException {
         try {
             if (systems.containsKey(name)) {
                 system(name).stop();
@@ -309,7 +309,7 @@ final class BrokerComparisonRunner {
         }
     }
 
-    private void recordFailure(ComparisonRow row, String name, int round, Exception failure) throws IOException {
+    private void recordFailure(ComparisonWorkload row, String name, int round, Exception failure) throws IOException {
         recorder.record(Kind.FAILURE, row, name, round, Map.of(), Map.of("reason", failure.toString()));
     }
 

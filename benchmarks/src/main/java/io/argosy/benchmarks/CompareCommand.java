@@ -77,7 +77,7 @@ final class CompareCommand implements Callable<Integer> {
     private void measure() throws IOException, InterruptedException {
         double scale = timePercent / 100.0;
         Map<String, ComparedSystem> systems = systems(seconds(SETTLE_SECONDS_MAX * scale));
-        record(Kind.MACHINE, ComparisonRow.DISK, ComparisonResultLine.MACHINE, 0, Map.of(), describeMachine());
+        record(Kind.MACHINE, ComparisonWorkload.DISK, ComparisonResultLine.MACHINE, 0, Map.of(), describeMachine());
         Callable<Double> disk = () -> DiskWriteBenchmark.measure(
                                 directory,
                                 DISK_WRITE_BYTES,
@@ -120,7 +120,7 @@ final class CompareCommand implements Callable<Integer> {
 
     private void record(
             Kind kind,
-            ComparisonRow row,
+            ComparisonWorkload row,
             String system,
             int round,
             Map<String, Double> figures,

@@ -16,7 +16,7 @@ record ComparisonResultLine(
         Kind kind,
         String commit,
         String started,
-        ComparisonRow row,
+        ComparisonWorkload row,
         String system,
         int round,
         Map<String, Double> figures,

@@ -52,7 +52,7 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
                 .filter(line -> line.commit().equals(lines.get(lines.size() - 1).commit()))
                 .toList();
         List<ComparisonResultLine> kept = new ArrayList<>();
-        for (ComparisonRow row : ComparisonRow.values()) {
+        for (ComparisonWorkload row : ComparisonWorkload.values()) {
             Map<String, List<ComparisonResultLine>> invocations = new LinkedHashMap<>();
             ofCommit.stream()
                     .filter(line -> line.row() == row)
@@ -97,7 +97,7 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
         return lines.stream().filter(line -> line.kind() == Kind.MACHINE).findFirst();
     }
 
-    List<ComparisonResultLine> of(Kind kind, ComparisonRow row, String system) {
+    List<ComparisonResultLine> of(Kind kind, ComparisonWorkload row, String system) {
         return lines.stream()
                 .filter(line -> line.kind() == kind
                         && line.row() == row
@@ -106,7 +106,7 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
     }
 
     /** Returns the median and range of a metric over all rounds, or empty if no round has the metric. */
-    Optional<MedianAndRange> summary(ComparisonRow row, String system, String figure) {
+    Optional<MedianAndRange> summary(ComparisonWorkload row, String system, String figure) {
         List<Double> values = new ArrayList<>();
         for (ComparisonResultLine round : of(Kind.ROUND, row, system)) {
             Optional.ofNullable(round.figures().get(figure)).ifPresent(values::add);

@@ -34,7 +34,7 @@ final class ComparisonTables {
                 language.pick("Compared with", "对比对象"),
                 language.pick("Its result", "对比对象的结果"),
                 language.pick("Ratio", "比值"))));
-        for (ComparisonRow row : ComparisonRow.values()) {
+        for (ComparisonWorkload row : ComparisonWorkload.values()) {
             for (String other : systems(row)) {
                 if (!other.equals(ComparisonResultLine.ARGOSY)) {
                     row.headline().forEach(figure -> text.append(summaryLine(row, other, figure)));
@@ -53,7 +53,7 @@ final class ComparisonTables {
     /** Returns the summary, followed by every round of every row. */
     String all() {
         StringBuilder text = new StringBuilder(summary());
-        for (ComparisonRow row : ComparisonRow.values()) {
+        for (ComparisonWorkload row : ComparisonWorkload.values()) {
             if (systems(row).stream().anyMatch(system -> hasRounds(row, system))) {
                 text.append("\n### ").append(title(row)).append("\n\n").append(rounds(row));
             }
@@ -61,17 +61,17 @@ final class ComparisonTables {
         return text.toString();
     }
 
-    private List<String> systems(ComparisonRow row) {
+    private List<String> systems(ComparisonWorkload row) {
         return Stream.of(ComparisonResultLine.ARGOSY, row.reference(), ComparisonResultLine.BASELINE)
                 .filter(system -> system.equals(row.reference()) || hasRounds(row, system))
                 .toList();
     }
 
-    private boolean hasRounds(ComparisonRow row, String system) {
+    private boolean hasRounds(ComparisonWorkload row, String system) {
         return !results.of(Kind.ROUND, row, system).isEmpty();
     }
 
-    private String summaryLine(ComparisonRow row, String other, String figure) {
+    private String summaryLine(ComparisonWorkload row, String other, String figure) {
         Optional<MedianAndRange> ours = results.summary(row, ComparisonResultLine.ARGOSY, figure);
         Optional<MedianAndRange> theirs = results.summary(row, other, figure);
         String ratio = ours.isPresent() && theirs.isPresent()
@@ -87,7 +87,7 @@ final class ComparisonTables {
     }
 
     /** Formats one result, including the number of failed sends, which a rate or a latency alone would hide. */
-    private String result(ComparisonRow row, String system, String figure) {
+    private String result(ComparisonWorkload row, String system, String figure) {
         double failed = results.of(Kind.ROUND, row, system).stream()
                 .mapToDouble(round -> round.figures().getOrDefault(ComparisonMetricNames.FAILURES, 0.0))
                 .sum();
@@ -119,7 +119,7 @@ final class ComparisonTables {
                 details.get("java"));
     }
 
-    private String rounds(ComparisonRow row) {
+    private String rounds(ComparisonWorkload row) {
         List<String> labels = new ArrayList<>(List.of(language.pick("System", "系统"), language.pick("Round", "轮次")));
         row.columns().forEach(figure -> labels.add(label(figure)));
         StringBuilder table = new StringBuilder(header(labels));
@@ -145,7 +145,7 @@ final class ComparisonTables {
     }
 
     private String roundLine(
-            ComparisonRow row, String system, String round, Function<String, Optional<Double>> figures) {
+            ComparisonWorkload row, String system, String round, Function<String, Optional<Double>> figures) {
         List<String> cells = new ArrayList<>(List.of(name(system), round));
         row.columns()
                 .forEach(figure -> cells.add(figures.apply(figure)
@@ -154,7 +154,7 @@ final class ComparisonTables {
         return line(cells);
     }
 
-    private String notes(ComparisonRow row, String system) {
+    private String notes(ComparisonWorkload row, String system) {
         StringBuilder text = new StringBuilder();
         for (ComparisonResultLine warmUp : results.of(Kind.WARM_UP, row, system)) {
             text.append(format(
@@ -183,7 +183,7 @@ final class ComparisonTables {
         return text.toString();
     }
 
-    private String title(ComparisonRow row) {
+    private String title(ComparisonWorkload row) {
         return switch (row) {
             case THROUGHPUT_1K -> language.pick("Batched sends, 1 KiB, 64 queues", "批量发送，1 KiB，64 个队列");
             case THROUGHPUT_100 -> language.pick("Batched sends, 100 B, 64 queues", "批量发送，100 B，64 个队列");

@@ -31,7 +31,7 @@ final class FailoverBenchmark {
 
     private final BenchmarkContext bed;
     private final NodeControlScript control;
-    private final AckGapTracker gaps = new AckGapTracker();
+    private final LongestAckPauseTracker gaps = new LongestAckPauseTracker();
     private final BitSet acknowledged = new BitSet();
     private final AtomicLong errors = new AtomicLong();
     private volatile boolean over;

@@ -35,7 +35,7 @@ final class IdleUsageBenchmark {
         BenchmarkResult result = new BenchmarkResult()
                 .with(measured.slices(), 0)
                 .withMemory(bed.meter().residentMebibytes());
-        MeasurementInterval total = measured.slices().total();
+        IntervalMeasurements total = measured.slices().total();
         return result.with("cpuPercentOfACore", 100 * total.serversTotal() / total.seconds());
     }
 }

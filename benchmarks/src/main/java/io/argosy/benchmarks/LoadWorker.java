@@ -228,7 +228,7 @@ final class LoadWorker {
             if (messages == 0) {
                 throw new IllegalStateException("no message completed in the measured time");
             }
-            MeasurementInterval slice = stretch.end(messages, 0);
+            IntervalMeasurements slice = stretch.end(messages, 0);
             seconds = slice.seconds();
             Map<String, Double> figures = new TreeMap<>();
             figures.put(ComparisonMetricNames.SECONDS, seconds);

@@ -9,9 +9,9 @@ import java.util.List;
  */
 final class MeasurementSeries {
 
-    private final List<MeasurementInterval> all = new ArrayList<>();
+    private final List<IntervalMeasurements> all = new ArrayList<>();
 
-    void add(MeasurementInterval slice) {
+    void add(IntervalMeasurements slice) {
         all.add(slice);
     }
 
@@ -20,13 +20,13 @@ final class MeasurementSeries {
     }
 
     int quietCount() {
-        return (int) all.stream().filter(MeasurementInterval::quiet).count();
+        return (int) all.stream().filter(IntervalMeasurements::quiet).count();
     }
 
     double quietSeconds() {
         return all.stream()
-                .filter(MeasurementInterval::quiet)
-                .mapToDouble(MeasurementInterval::seconds)
+                .filter(IntervalMeasurements::quiet)
+                .mapToDouble(IntervalMeasurements::seconds)
                 .sum();
     }
 
@@ -35,19 +35,19 @@ final class MeasurementSeries {
         return quietCount() > 0;
     }
 
-    List<MeasurementInterval> counted() {
-        return quiet() ? all.stream().filter(MeasurementInterval::quiet).toList() : List.copyOf(all);
+    List<IntervalMeasurements> counted() {
+        return quiet() ? all.stream().filter(IntervalMeasurements::quiet).toList() : List.copyOf(all);
     }
 
     /** Returns the sum of the included intervals. */
-    MeasurementInterval total() {
+    IntervalMeasurements total() {
         return counted().stream()
-                .reduce(MeasurementInterval::plus)
+                .reduce(IntervalMeasurements::plus)
                 .orElseThrow(() -> new IllegalStateException("nothing measured"));
     }
 
     /** Returns the failures of all intervals, including the noisy ones. */
     long failures() {
-        return all.stream().mapToLong(MeasurementInterval::failures).sum();
+        return all.stream().mapToLong(IntervalMeasurements::failures).sum();
     }
 }

@@ -27,11 +27,11 @@ final class OverloadBenchmark {
         bed.printProgress("peak %,.0f/s; now %.0f times as much from %d producers", peak, factor, producers);
 
         LongAdder retryable = new LongAdder();
-        LongAdder forGood = new LongAdder();
+        LongAdder permanently = new LongAdder();
         LoadStatistics counters = new LoadStatistics();
         List<Sender> senders = new ArrayList<>();
         for (int i = 0; i < producers; i++) {
-            senders.add(countingErrors(impatient.sender(), impatient, retryable, forGood));
+            senders.add(countingErrors(impatient.sender(), impatient, retryable, permanently));
         }
         LoadGenerator load = LoadGenerator.start(
                 new LoadGenerator.LoadProfile(target, peakShape.bodyBytes(), peak * factor, producers, 0, false, 0),
@@ -47,7 +47,7 @@ final class OverloadBenchmark {
         for (Sender sender : senders) {
             sender.close();
         }
-        MeasurementInterval total = measured.slices().total();
+        IntervalMeasurements total = measured.slices().total();
         BenchmarkResult result = new BenchmarkResult().with(measured.slices(), peakShape.bodyBytes());
         result.with(measured.latencies());
         result.with("peakPerSecond", peak);
@@ -55,11 +55,11 @@ final class OverloadBenchmark {
         result.with("goodputPerSecond", total.rate());
         result.with("goodputShare", total.rate() / peak);
         result.with("refusedRetryable", retryable.doubleValue());
-        result.with("refusedForGood", forGood.doubleValue());
+        result.with("refusedForGood", permanently.doubleValue());
         return result.withMemory(resident).withLargest("residentMaxMiB", resident);
     }
 
-    private Sender countingErrors(Sender sender, Driver driver, LongAdder retryable, LongAdder forGood) {
+    private Sender countingErrors(Sender sender, Driver driver, LongAdder retryable, LongAdder permanently) {
         return new Sender() {
             @Override
             public void send(String topic, int queue, byte[] body, Driver.Completion completion) throws Exception {
@@ -68,10 +68,10 @@ final class OverloadBenchmark {
                         if (driver.retryable(failure)) {
                             retryable.add(messages);
                         } else {
-                            if (forGood.sum() == 0) {
+                            if (permanently.sum() == 0) {
                                 bed.printProgress("refused for good: %s", failure);
                             }
-                            forGood.add(messages);
+                            permanently.add(messages);
                         }
                     }
                     completion.done(messages, failure);

@@ -83,7 +83,7 @@ final class ResourceUsageMeter {
             return used;
         }
 
-        MeasurementInterval end(long messages, long failures) {
+        IntervalMeasurements end(long messages, long failures) {
             double seconds = (System.nanoTime() - startNanos) / 1e9;
             ProcStatReader.Machine machine = proc.machine();
             double client = self() - clientBefore;
@@ -91,7 +91,7 @@ final class ResourceUsageMeter {
             servers.replaceAll((name, used) -> used - serversBefore.getOrDefault(name, 0.0));
             double own = client
                     + servers.values().stream().mapToDouble(Double::doubleValue).sum();
-            return new MeasurementInterval(
+            return new IntervalMeasurements(
                     seconds,
                     messages,
                     failures,

@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The TLS command-line options that all commands share. Omitted options come from {@link OptionDefaults}. */
+/** The TLS command-line options that all commands share. Omitted options come from {@link ConnectionOptionDefaults}. */
 public final class TlsOptions {
 
     @Option(
@@ -44,10 +44,10 @@ public final class TlsOptions {
             description = "PEM file with the private key of --tls-certificate (default: $ARGOSY_TLS_KEY)")
     private @Nullable Path key;
 
-    private final OptionDefaults defaults;
+    private final ConnectionOptionDefaults defaults;
 
     /** @param defaults the option defaults, which are read only after the command line has been parsed */
-    public TlsOptions(OptionDefaults defaults) {
+    public TlsOptions(ConnectionOptionDefaults defaults) {
         this.defaults = defaults;
     }
 

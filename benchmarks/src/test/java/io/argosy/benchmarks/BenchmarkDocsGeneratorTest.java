@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchmarkDocsGeneratorTest {
 
     private static final Path ROOT = Path.of("..");
-    private static final ComparisonRow ROW = ComparisonRow.THROUGHPUT_1K;
+    private static final ComparisonWorkload ROW = ComparisonWorkload.THROUGHPUT_1K;
 
     private final List<ComparisonResultLine> lines = new ArrayList<>();
 

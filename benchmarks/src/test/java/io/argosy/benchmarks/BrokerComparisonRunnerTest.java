@@ -26,16 +26,19 @@ class BrokerComparisonRunnerTest {
     void everyRowHasFiveRoundsOfBothSystems() throws Exception {
         ComparisonResults results = run(Part.values());
 
-        for (ComparisonRow row : ComparisonRow.values()) {
+        for (ComparisonWorkload row : ComparisonWorkload.values()) {
             assertThat(results.of(Kind.ROUND, row, row.reference()))
                     .as("%s", row)
                     .hasSize(5);
-            assertThat(results.of(Kind.ROUND, row, ARGOSY)).as("%s", row).hasSize(row == ComparisonRow.DISK ? 0 : 5);
+            assertThat(results.of(Kind.ROUND, row, ARGOSY))
+                    .as("%s", row)
+                    .hasSize(row == ComparisonWorkload.DISK ? 0 : 5);
         }
         assertThat(lines)
                 .filteredOn(line -> line.kind() == Kind.ROUND && line.system().equals(BASELINE))
                 .extracting(ComparisonResultLine::row)
-                .containsOnly(ComparisonRow.LATENCY, ComparisonRow.DRAIN, ComparisonRow.LATENCY_DURING_DRAIN);
+                .containsOnly(
+                        ComparisonWorkload.LATENCY, ComparisonWorkload.DRAIN, ComparisonWorkload.LATENCY_DURING_DRAIN);
     }
 
     @Test
@@ -55,10 +58,13 @@ class BrokerComparisonRunnerTest {
 
         ComparisonResults results = run(Part.values());
 
-        assertThat(results.of(Kind.FAILURE, ComparisonRow.THROUGHPUT_1K, KAFKA)).hasSize(2);
-        assertThat(results.of(Kind.ROUND, ComparisonRow.THROUGHPUT_1K, ARGOSY)).hasSize(5);
-        assertThat(results.of(Kind.ROUND, ComparisonRow.DRAIN, ARGOSY)).hasSize(5);
-        assertThat(results.of(Kind.ROUND, ComparisonRow.SINGLE_SENDS, ROCKETMQ)).hasSize(5);
+        assertThat(results.of(Kind.FAILURE, ComparisonWorkload.THROUGHPUT_1K, KAFKA))
+                .hasSize(2);
+        assertThat(results.of(Kind.ROUND, ComparisonWorkload.THROUGHPUT_1K, ARGOSY))
+                .hasSize(5);
+        assertThat(results.of(Kind.ROUND, ComparisonWorkload.DRAIN, ARGOSY)).hasSize(5);
+        assertThat(results.of(Kind.ROUND, ComparisonWorkload.SINGLE_SENDS, ROCKETMQ))
+                .hasSize(5);
     }
 
     @Test

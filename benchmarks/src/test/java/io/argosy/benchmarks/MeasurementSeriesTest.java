@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 
 class MeasurementSeriesTest {
 
-    private static MeasurementInterval slice(double seconds, long messages, double others) {
-        return new MeasurementInterval(seconds, messages, 0, 0.5, Map.of("a", 1.0, "b", 0.5), others, 0, 2);
+    private static IntervalMeasurements slice(double seconds, long messages, double others) {
+        return new IntervalMeasurements(seconds, messages, 0, 0.5, Map.of("a", 1.0, "b", 0.5), others, 0, 2);
     }
 
     @Test
@@ -40,14 +40,14 @@ class MeasurementSeriesTest {
     void failuresOfNoisySlicesAreNotForgotten() {
         MeasurementSeries slices = new MeasurementSeries();
         slices.add(slice(4, 400, 0));
-        slices.add(new MeasurementInterval(4, 1, 7, 0, Map.of(), 8, 0, 2));
+        slices.add(new IntervalMeasurements(4, 1, 7, 0, Map.of(), 8, 0, 2));
 
         assertThat(slices.failures()).isEqualTo(7);
     }
 
     @Test
     void timeStolenByOtherMachinesIsNoise() {
-        MeasurementInterval slice = new MeasurementInterval(10, 1, 0, 0, Map.of(), 0.8, 0.9, 2);
+        IntervalMeasurements slice = new IntervalMeasurements(10, 1, 0, 0, Map.of(), 0.8, 0.9, 2);
 
         assertThat(slice.othersShare()).isCloseTo(0.085, within(1e-9));
         assertThat(slice.quiet()).isFalse();
@@ -55,8 +55,8 @@ class MeasurementSeriesTest {
 
     @Test
     void whoAppearsInOneSliceOnlyIsStillCharged() {
-        MeasurementInterval sum = new MeasurementInterval(1, 1, 0, 0, Map.of("a", 1.0), 0, 0, 2)
-                .plus(new MeasurementInterval(1, 1, 0, 0, Map.of("b", 2.0), 0, 0, 2));
+        IntervalMeasurements sum = new IntervalMeasurements(1, 1, 0, 0, Map.of("a", 1.0), 0, 0, 2)
+                .plus(new IntervalMeasurements(1, 1, 0, 0, Map.of("b", 2.0), 0, 0, 2));
 
         assertThat(sum.servers()).containsExactlyInAnyOrderEntriesOf(Map.of("a", 1.0, "b", 2.0));
     }

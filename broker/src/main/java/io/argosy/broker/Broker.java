@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
 import io.argosy.broker.ConfigReloader.ConfigSource;
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.metrics.ConsumerGroupMetrics;
@@ -49,10 +49,10 @@ public final class Broker implements AutoCloseable {
     private static final Duration TASK_TIMEOUT = Duration.ofMinutes(2);
 
     private final ComponentLifecycle lifecycle;
-    private final ReplicaComponents replica;
+    private final ReplicaWiring replica;
     private final RaftServer raft;
-    private final LeaderLayer layer;
-    private final BrokerListeners ports;
+    private final LeaderWiring layer;
+    private final BrokerListenerWiring ports;
     private final MaintenanceScheduler housekeeping;
     private final HostPort clientAddress;
     private final HostPort opsAddress;
@@ -95,9 +95,9 @@ public final class Broker implements AutoCloseable {
     private Broker(BrokerContext ground, Optional<ConfigSource> source, Disk disk, ComponentLifecycle lifecycle) {
         this.lifecycle = lifecycle;
         BrokerConfig config = ground.config;
-        replica = new ReplicaComponents(ground, disk, lifecycle);
+        replica = new ReplicaWiring(ground, disk, lifecycle);
         layer = replica.leading(lifecycle);
-        ports = new BrokerListeners(replica, layer, lifecycle);
+        ports = new BrokerListenerWiring(replica, layer, lifecycle);
         raft = replica.run(ports.plane.relayService(), lifecycle);
         TransactionCheckProgress askedTransactions =
                 layer.begin(ports.plane.statusChecks()::setSource, ProducerRpcMethods::statusCheck, lifecycle);
@@ -124,11 +124,11 @@ public final class Broker implements AutoCloseable {
     }
 
     /** Returns the leader layer, for tests. */
-    LeaderLayer leading() {
+    LeaderWiring leading() {
         return layer;
     }
 
-    private static void registerMetrics(ReplicaComponents replica, LeaderLayer layer) {
+    private static void registerMetrics(ReplicaWiring replica, LeaderWiring layer) {
         BrokerMetrics metrics = replica.metrics;
         ReplicatedState state = replica.state;
         TopicTable topics = state.topics();
@@ -162,9 +162,9 @@ public final class Broker implements AutoCloseable {
 
     /** Starts the periodic background tasks. */
     private static MaintenanceScheduler startHousekeeping(
-            ReplicaComponents replica,
-            LeaderLayer layer,
-            BrokerListeners ports,
+            ReplicaWiring replica,
+            LeaderWiring layer,
+            BrokerListenerWiring ports,
             AdminListener admin,
             ComponentLifecycle lifecycle) {
         BrokerContext ground = replica.ground;
@@ -190,8 +190,8 @@ public final class Broker implements AutoCloseable {
     }
 
     private static void registerReadiness(
-            ReplicaComponents replica,
-            BrokerListeners ports,
+            ReplicaWiring replica,
+            BrokerListenerWiring ports,
             NameServerRegistrar registrar,
             ComponentLifecycle lifecycle) {
         ReadinessChecks readiness = replica.readiness;

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  * @param nameServers the registration addresses; may be empty, because brokers also serve routes
  * @param tls the TLS settings for clients and other servers
  * @param connectionsPerAddress the maximum number of client connections per IP address; 0 for unlimited
- * @param classicClients whether the client port also accepts the remoting protocol
+ * @param remotingClients whether the client port also accepts the remoting protocol
  * @param openToEverybody whether remote clients may connect without a user while access control is not on
  * @param raft the timing, limits and log storage of Raft
  * @param topics the defaults for new topics
@@ -50,7 +50,7 @@ public record BrokerConfig(
         List<HostPort> nameServers,
         ServerTlsConfig tls,
         int connectionsPerAddress,
-        boolean classicClients,
+        boolean remotingClients,
         boolean openToEverybody,
         Raft raft,
         TopicDefaults topics,
@@ -157,7 +157,7 @@ public record BrokerConfig(
                 nameServers,
                 newTls,
                 connectionsPerAddress,
-                classicClients,
+                remotingClients,
                 openToEverybody,
                 newRaft,
                 topics,

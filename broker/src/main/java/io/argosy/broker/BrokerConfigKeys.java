@@ -380,7 +380,7 @@ final class BrokerConfigKeys {
     /** Returns a warning if the client port is open to the network and {@code client.openTo} is not set explicitly. */
     static Optional<String> openByDefault(ResolvedConfig config) {
         String host = config.get(ServerConfigKeys.CLIENT_HOST);
-        return config.isDefault(CLIENT_OPEN_TO) && !AddressChecks.isLoopback(new HostPort(host, 0))
+        return config.isDefault(CLIENT_OPEN_TO) && !AdvertisedListenerCheck.isLoopback(new HostPort(host, 0))
                 ? Optional.of(config.origin(ServerConfigKeys.CLIENT_HOST) + ": client.host is " + host
                         + ": until access control is on, every client that can connect has all permissions. Set"
                         + " 'client.openTo: this-machine' to require a user for remote clients, or 'client.openTo:"

@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
 import io.argosy.broker.state.store.StoreClosedException;
-import io.argosy.raft.GroupClock;
+import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.node.FatalErrorHandler;
@@ -30,7 +30,7 @@ final class BrokerContext {
     final ReplicaId self;
     final RaftConfig raftConfig;
     final LongSupplier nanoClock = System::nanoTime;
-    final GroupClock clock;
+    final MajorityWallClock clock;
     final SecureRandom random = new SecureRandom();
     final ClusterSecret secret;
     final PeerCredentials credentials;
@@ -48,7 +48,7 @@ final class BrokerContext {
         this.config = config;
         this.self = new ReplicaId(config.replica());
         this.raftConfig = config.raftConfig();
-        this.clock = new GroupClock(wallClock, nanoClock);
+        this.clock = new MajorityWallClock(wallClock, nanoClock);
         this.secret = secret(config);
         this.credentials = credentials(config, secret, random);
         this.prover = new PeerProver(credentials, config.group() + "/" + self, random, PROOF_TIMEOUT);

@@ -3,7 +3,7 @@ package io.argosy.broker;
 import static io.argosy.broker.leader.retention.LogCapacity.freeSpace;
 
 import io.argosy.broker.leader.retention.LogSizeLimit;
-import io.argosy.broker.protocol.admin.ReplicaStopReports;
+import io.argosy.broker.protocol.admin.ReplicaStopReasonExchange;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateCorruptionPolicy;
 import io.argosy.broker.state.store.StateStoreException;
@@ -14,7 +14,7 @@ import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.storage.CorruptStoreException;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.DiskFullException;
-import io.argosy.raft.storage.LocalStore;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.server.process.ExitCode;
 import io.argosy.server.process.ServerStartException;
@@ -26,7 +26,7 @@ import java.util.UUID;
 final class BrokerDataDirectory {
 
     final Disk disk;
-    final LocalStore store;
+    final DiskReplicaStore store;
     final StoreHolder handOver;
     final RocksStateStore state;
     final LogSizeLimit logLimit;
@@ -36,7 +36,8 @@ final class BrokerDataDirectory {
      *
      * @throws ServerStartException if the directory is unusable; its message says how to fix the problem
      */
-    BrokerDataDirectory(BrokerContext context, Disk disk, ReplicaStopReports stops, ComponentLifecycle lifecycle) {
+    BrokerDataDirectory(
+            BrokerContext context, Disk disk, ReplicaStopReasonExchange stops, ComponentLifecycle lifecycle) {
         BrokerConfig config = context.config;
         this.disk = disk;
         logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), freeSpace(disk, config.dataFolder()));
@@ -54,9 +55,9 @@ final class BrokerDataDirectory {
         lifecycle.onStop("state", state);
     }
 
-    private static LocalStore openStore(BrokerConfig config, RaftConfig raftConfig, Disk disk) {
+    private static DiskReplicaStore openStore(BrokerConfig config, RaftConfig raftConfig, Disk disk) {
         try {
-            return LocalStore.open(disk, config.dataFolder(), raftConfig.storage(), UUID::randomUUID);
+            return DiskReplicaStore.open(disk, config.dataFolder(), raftConfig.storage(), UUID::randomUUID);
         } catch (Disk.StoreLockedException e) {
             throw new ServerStartException(
                     ExitCode.DATA_FOLDER_IN_USE,
@@ -64,7 +65,7 @@ final class BrokerDataDirectory {
                             + " is in use by another process; each replica needs its own",
                     e);
         } catch (CorruptStoreException e) {
-            throw refused(config, e);
+            throw rejected(config, e);
         } catch (DiskFullException e) {
             throw diskFull(config, e);
         } catch (IOException e) {
@@ -73,7 +74,7 @@ final class BrokerDataDirectory {
         }
     }
 
-    static ServerStartException refused(BrokerConfig config, CorruptStoreException e) {
+    static ServerStartException rejected(BrokerConfig config, CorruptStoreException e) {
         return new ServerStartException(
                 ExitCode.DATA_FOLDER_REFUSED,
                 "data directory " + config.dataFolder() + " must not be used: " + e.getMessage()
@@ -103,7 +104,7 @@ final class BrokerDataDirectory {
     }
 
     /** Returns whether the state can be rebuilt from an untrimmed log, a local snapshot or another voter's snapshot. */
-    private static boolean canRebuildState(LocalStore store, ReplicaId self) {
+    private static boolean canRebuildState(DiskReplicaStore store, ReplicaId self) {
         return store.log().firstIndex() == 1
                 || store.publishedSnapshot().isPresent()
                 || store.membership()
@@ -115,14 +116,14 @@ final class BrokerDataDirectory {
     /** Owns the Raft store, and closes it on shutdown, until the Raft node takes ownership. */
     static final class StoreHolder implements AutoCloseable {
 
-        private Optional<LocalStore> store;
+        private Optional<DiskReplicaStore> store;
 
-        StoreHolder(LocalStore store) {
+        StoreHolder(DiskReplicaStore store) {
             this.store = Optional.of(store);
         }
 
-        LocalStore take() {
-            LocalStore taken = store.orElseThrow();
+        DiskReplicaStore take() {
+            DiskReplicaStore taken = store.orElseThrow();
             store = Optional.empty();
             return taken;
         }

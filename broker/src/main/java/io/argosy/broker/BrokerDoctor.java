@@ -65,7 +65,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
                 root.equals(ROOT)
                         ? disk.fsync(config.raft().timing().electionMin().dividedBy(2), System::nanoTime)
                         : SystemCheckResult.unknown(DiskChecks.FSYNC, "not measured with --root", "")));
-        findings.addAll(new AddressChecks(config).all());
+        findings.addAll(new AdvertisedListenerCheck(config).all());
         findings.addAll(new CredentialFileChecks(config, environment, InstantSource.system()).all());
         return findings;
     }

@@ -41,7 +41,7 @@ final class ConfigReloader {
      *
      * @param source the configuration source; empty for an embedded broker
      */
-    ConfigReloader(Optional<ConfigSource> source, ReplicaComponents replica, RaftServer raft) {
+    ConfigReloader(Optional<ConfigSource> source, ReplicaWiring replica, RaftServer raft) {
         this.source = source;
         this.limit = replica.folder.logLimit;
         this.raft = raft;

@@ -34,7 +34,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
                         new ServerTlsConfig(
                                 Optional.empty(), Optional.empty(), tls.clients(), tls.peers(), tls.peerFiles()))));
         if (all.stream().noneMatch(SystemCheckResult::isProblem)) {
-            refusedAtStart().ifPresent(all::add);
+            rejectedAtStart().ifPresent(all::add);
         }
         return all;
     }
@@ -78,10 +78,10 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
         String name = files.get().certificateChain().toString();
         try {
             Instant end = files.get().read().chain().get(0).getNotAfter().toInstant();
-            List<String> refusals = BrokerMain.certificateWarnings(config.withTls(alone));
+            List<String> rejections = BrokerMain.certificateWarnings(config.withTls(alone));
             return SystemCheckResult.fine(check, name + ", until " + end, wanted)
                     .problemIf(end.isBefore(clock.instant()), "the certificate has expired", fix)
-                    .problemIf(!refusals.isEmpty(), String.join("; ", refusals), fix)
+                    .problemIf(!rejections.isEmpty(), String.join("; ", rejections), fix)
                     .adviceIf(
                             end.isBefore(clock.instant().plus(ENDS_SOON)),
                             "the certificate expires within " + ENDS_SOON.toDays() + " days",
@@ -98,7 +98,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
     }
 
     /** Checks the other files that the broker reads at startup, such as the CA for user certificates. */
-    private Optional<SystemCheckResult> refusedAtStart() {
+    private Optional<SystemCheckResult> rejectedAtStart() {
         try {
             var unused = new BrokerContext(config, clock, FatalErrorHandler.HALT);
             return Optional.empty();

@@ -1,10 +1,10 @@
 package io.argosy.broker;
 
-import io.argosy.broker.leader.LeaderLayer;
-import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.core.LeadershipView.View;
+import io.argosy.broker.protocol.registration.GroupNameTenureTracker;
 import io.argosy.broker.protocol.registration.NameServerRegistrar;
 import io.argosy.broker.protocol.registration.RegistrarConfig;
-import io.argosy.broker.protocol.registration.RegistrationAgeTracker;
 import io.argosy.broker.protocol.registration.ReportedRaftState;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
@@ -22,12 +22,12 @@ import java.util.Optional;
 final class RegistrationWiring {
 
     final NameServerRegistrar registrar;
-    private final ReplicaComponents replica;
-    private final LeaderLayer layer;
-    private final BrokerListeners ports;
+    private final ReplicaWiring replica;
+    private final LeaderWiring layer;
+    private final BrokerListenerWiring ports;
 
     RegistrationWiring(
-            ReplicaComponents replica, LeaderLayer layer, BrokerListeners ports, ComponentLifecycle lifecycle) {
+            ReplicaWiring replica, LeaderWiring layer, BrokerListenerWiring ports, ComponentLifecycle lifecycle) {
         this.replica = replica;
         this.layer = layer;
         this.ports = ports;
@@ -47,7 +47,7 @@ final class RegistrationWiring {
                         replica.namespaces::toProto,
                         () -> retries(replica.state),
                         this::standing,
-                        new RegistrationAgeTracker(config.dataFolder(), ground.nanoClock, ground.clock),
+                        new GroupNameTenureTracker(config.dataFolder(), ground.nanoClock, ground.clock),
                         ground.prover));
         replica.metrics.registration(
                 config.nameServers().stream().map(HostPort::toString).toList(),
@@ -59,7 +59,7 @@ final class RegistrationWiring {
         List<GroupRetries> all = new ArrayList<>();
         for (String name : state.progress().groups()) {
             ConsumerGroupSettings settings = state.progress().settings(name);
-            ClientSettingsPolicy own = BrokerListeners.settingsOf(settings);
+            ClientSettingsPolicy own = BrokerListenerWiring.settingsOf(settings);
             List<String> begun = settings.startsAtTheEnd()
                     ? state.progress().receivedTopics(name).stream()
                             .flatMap(topicId -> state.topics().topic(topicId).stream())

@@ -8,7 +8,7 @@ import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.log.search.MessageSearchHit;
 import io.argosy.broker.protocol.remoting.MessageLookupSource;
 import io.argosy.broker.state.filter.MessageFilter;
-import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.broker.state.message.DeliveryMetadata;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
@@ -45,11 +45,11 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     /** The maximum number of queued searches per caller. */
     private static final int WAITING_MAX = 64;
 
-    private final CompletableFuture<LocalMessageSearch> searching;
+    private final CompletableFuture<MessageSearchWiring> searching;
     private final TopicCatalog topics;
     private final QueueIndex queues;
     private final QueueReader reader;
-    private final DeliveryEncoder encoder;
+    private final DeliveredMessageEncoder encoder;
     private final ByteBudget answers;
     private final UserQuotaRegistry quotas;
     private final LongSupplier nanoClock;
@@ -69,11 +69,11 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
      * @param answers the memory budget for responses, which is checked before each search
      */
     RemotingMessageFinder(
-            CompletableFuture<LocalMessageSearch> searching,
+            CompletableFuture<MessageSearchWiring> searching,
             TopicCatalog topics,
             QueueIndex queues,
             QueueReader reader,
-            DeliveryEncoder encoder,
+            DeliveredMessageEncoder encoder,
             ByteBudget answers,
             UserQuotaRegistry quotas,
             LongSupplier nanoClock) {

@@ -84,7 +84,7 @@ final class ReplicaAddressBook {
                 .setClientPort(client.port())
                 .setAdminHost(admin.host())
                 .setAdminPort(admin.port())
-                .setClassicClients(id == config.replica() && config.classicClients())
+                .setClassicClients(id == config.replica() && config.remotingClients())
                 .setCreatesByHash(id == config.replica())
                 .build();
     }

@@ -40,7 +40,7 @@ record ReplicaReadiness(
         if (now.groupUuid().isEmpty()) {
             return Optional.of("the store is empty and belongs to no group: " + nextStep(now.self()));
         }
-        if (now.stranger()) {
+        if (now.nonMember()) {
             return Optional.of("this replica is no voter of its group: it is waiting to be added");
         }
         if (now.leader().isEmpty()) {

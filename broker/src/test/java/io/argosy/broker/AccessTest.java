@@ -5,7 +5,7 @@ import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
 import io.argosy.broker.state.command.CreateTopic;
@@ -37,7 +37,7 @@ class AccessTest {
 
     @Test
     void noCallUsesATopicWithoutTheRightToIt() throws IOException {
-        LeaderLayer leading = leading(allBut(Resource.TOPIC));
+        LeaderWiring leading = leading(allBut(Resource.TOPIC));
 
         ClientRequests.CLASSIC_OF_TOPICS.forEach(
                 (method, request) -> expectRefusal(leading, method, request, "topic:orders"));
@@ -48,7 +48,7 @@ class AccessTest {
 
     @Test
     void noCallUsesAConsumerGroupWithoutTheRightToIt() throws IOException {
-        LeaderLayer leading = leading(allBut(Resource.GROUP));
+        LeaderWiring leading = leading(allBut(Resource.GROUP));
 
         ClientRequests.OF_TOPICS_AND_GROUPS.forEach(
                 (method, request) -> expectRefusal(leading, method, request, "group:billing"));
@@ -69,7 +69,7 @@ class AccessTest {
         return (caller, action, resource, name) -> resource != refused;
     }
 
-    private static void expectRefusal(LeaderLayer leading, String method, MessageLite request, String what) {
+    private static void expectRefusal(LeaderWiring leading, String method, MessageLite request, String what) {
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
         Optional.ofNullable(LeaderMethodTable.of(leading).get(method))
                 .orElseThrow()
@@ -84,7 +84,7 @@ class AccessTest {
     }
 
     /** With the topic. */
-    private LeaderLayer leading(ResourceAuthorizer access) throws IOException {
+    private LeaderWiring leading(ResourceAuthorizer access) throws IOException {
         LoneLeader leader = lifecycle.add("leader", new LoneLeader(access, folder));
         leader.apply(new CreateTopic(1, ClientRequests.TOPIC.getName(), 4, CreateTopic.RETENTION_DEFAULT));
         return leader.leading();

@@ -9,7 +9,7 @@ import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
-import io.argosy.broker.state.command.RecordConsumers;
+import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v2.Resource;
@@ -56,8 +56,8 @@ class BroadcastRecordTest {
 
         assertThat(leader.raft().entries().stream()
                         .filter(entry -> Command.kindOf(entry.payload()) == Command.Kind.RECORD_CONSUMERS)
-                        .flatMap(entry -> RecordConsumers.decode(entry.payload()).changes().stream())
-                        .map(RecordConsumers.Change::owner))
+                        .flatMap(entry -> UpdateConsumerMetadata.decode(entry.payload()).changes().stream())
+                        .map(UpdateConsumerMetadata.Change::owner))
                 .containsOnly("alice");
     }
 

@@ -7,7 +7,7 @@ import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
-import io.argosy.server.config.ConfigReference;
+import io.argosy.server.config.ConfigDocsGenerator;
 import io.argosy.server.config.ConfigSources;
 import io.argosy.server.config.HostPort;
 import io.argosy.server.config.YamlFile;
@@ -212,7 +212,7 @@ final class BrokerConfigTest {
     void everyKeyIsDocumented() throws Exception {
         String document = Files.readString(DOCUMENT);
         String expected =
-                ConfigReference.withSection(document, "broker", ConfigReference.markdown(BrokerConfigKeys.ALL));
+                ConfigDocsGenerator.withSection(document, "broker", ConfigDocsGenerator.markdown(BrokerConfigKeys.ALL));
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(DOCUMENT, expected);
         } else {

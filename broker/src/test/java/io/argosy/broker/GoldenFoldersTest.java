@@ -291,7 +291,7 @@ final class GoldenFoldersTest {
             Set<Long> applied = new HashSet<>();
             for (int id = 1; id <= 3; id++) {
                 var status = cluster.broker(id).node().status();
-                applied.add(status.hollow() ? -1 : status.appliedIndex());
+                applied.add(status.backfilling() ? -1 : status.appliedIndex());
             }
             return applied.size() == 1 && !applied.contains(-1L);
         });

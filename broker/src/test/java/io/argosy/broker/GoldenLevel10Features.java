@@ -7,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.state.command.BrokerGroupStage;
-import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ConsumeResult;
@@ -70,8 +70,8 @@ final class GoldenLevel10Features {
             }
         }
         spreadAndShortenRetention();
-        writer.commit(new ConfigureBrokerGroup(GoldenWriter.now(), BrokerGroupStage.LEAVING, 0));
-        writer.commit(new ConfigureBrokerGroup(GoldenWriter.now(), BrokerGroupStage.SERVING, 0));
+        writer.commit(new SetBrokerGroupStage(GoldenWriter.now(), BrokerGroupStage.LEAVING, 0));
+        writer.commit(new SetBrokerGroupStage(GoldenWriter.now(), BrokerGroupStage.SERVING, 0));
     }
 
     /**

@@ -3,7 +3,7 @@ package io.argosy.broker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.RecordConsumers;
+import io.argosy.broker.state.command.UpdateConsumerMetadata;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
@@ -16,7 +16,8 @@ final class GoldenLevel14Features {
 
     static final int QUEUES = 40;
     static final int ROUNDS = 3;
-    static final RecordConsumers.Change CONSUMER_RECORD = new RecordConsumers.Change("purser", new UUID(14, 27), 7);
+    static final UpdateConsumerMetadata.Change CONSUMER_RECORD =
+            new UpdateConsumerMetadata.Change("purser", new UUID(14, 27), 7);
 
     private final GoldenWriter writer;
     private final LocalCluster cluster;
@@ -40,7 +41,7 @@ final class GoldenLevel14Features {
             }
             producer.sendOneWay(reading(QUEUES - 1, ROUNDS));
         }
-        writer.commit(new RecordConsumers(GoldenWriter.now(), List.of(CONSUMER_RECORD)));
+        writer.commit(new UpdateConsumerMetadata(GoldenWriter.now(), List.of(CONSUMER_RECORD)));
     }
 
     private static Message reading(int queueId, int round) {

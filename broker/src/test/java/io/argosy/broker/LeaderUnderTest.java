@@ -11,10 +11,10 @@ import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
 import io.argosy.broker.leader.publish.MessagePublisher;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
-import io.argosy.broker.leader.publish.RemoteTopicLocator;
+import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.publish.WriteGate;
-import io.argosy.broker.leader.retention.PendingMessageMover;
-import io.argosy.broker.leader.timer.DelayedMessagePolicy;
+import io.argosy.broker.leader.retention.PreTrimPendingCopier;
+import io.argosy.broker.leader.timer.DelayedMessageAdmission;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.protocol.rocketmq.SendHandler;
@@ -109,8 +109,8 @@ public final class LeaderUnderTest {
     }
 
     /** Does all its work on the calling thread. */
-    public PendingMessageMover keeping() {
-        return new PendingMessageMover(proposals, waiting, bodies, Runnable::run, clock);
+    public PreTrimPendingCopier keeping() {
+        return new PreTrimPendingCopier(proposals, waiting, bodies, Runnable::run, clock);
     }
 
     /** Commits and applies the command. */
@@ -138,7 +138,7 @@ public final class LeaderUnderTest {
             call = Optional.of(new SendHandler(new MessagePublisher(
                     proposals,
                     topicDoor(proposals, topics, autoCreate, gate(), clock),
-                    new DelayedMessagePolicy("g1", features, waiting, () -> true),
+                    new DelayedMessageAdmission("g1", features, waiting, () -> true),
                     clock)));
         }
         call.get()
@@ -186,7 +186,7 @@ public final class LeaderUnderTest {
                 proposals,
                 topicDoor(proposals, topics, autoCreate, gate(), clock),
                 features,
-                new DelayedMessagePolicy("g1", features, waiting, () -> true),
+                new DelayedMessageAdmission("g1", features, waiting, () -> true),
                 clock);
     }
 
@@ -270,7 +270,7 @@ public final class LeaderUnderTest {
                 new TopicAccessChecker(topics, ALLOW_ALL),
                 autoCreate,
                 CreateTopic.RETENTION_DEFAULT,
-                RemoteTopicLocator.NONE,
+                TopicAutoCreateGuard.NONE,
                 () -> false,
                 gate,
                 clock);

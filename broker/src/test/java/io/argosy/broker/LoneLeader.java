@@ -2,11 +2,11 @@ package io.argosy.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
-import io.argosy.broker.leader.publish.RemoteTopicLocator;
+import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.upgrade.FeatureLevelHold;
@@ -33,7 +33,7 @@ public final class LoneLeader implements AutoCloseable {
     private final ComponentLifecycle lifecycle = new ComponentLifecycle();
     private final ReplicatedState state = ReplicatedState.of(new InMemoryStateStore());
     private final SingleNodeRaft raft = new SingleNodeRaft(state.machine());
-    private final LeaderLayer leading;
+    private final LeaderWiring leading;
 
     /** @param folder for files that the floors need */
     public LoneLeader(ResourceAuthorizer access, Path folder) throws IOException {
@@ -42,8 +42,8 @@ public final class LoneLeader implements AutoCloseable {
 
     LoneLeader(ResourceAuthorizer access, Path folder, LongSupplier nanoClock) throws IOException {
         apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
-        leading = new LeaderLayer(
-                new LeaderLayer.Dependencies(
+        leading = new LeaderWiring(
+                new LeaderWiring.Dependencies(
                         "g1",
                         new ReplicaId(1),
                         raft,
@@ -57,7 +57,7 @@ public final class LoneLeader implements AutoCloseable {
                         lifecycle.add("timers", new SystemTimeScheduler("timers")),
                         new ByteBudget(1 << 20, Integer.MAX_VALUE),
                         new LeaderMemoryBudget(1 << 20),
-                        RemoteTopicLocator.NONE,
+                        TopicAutoCreateGuard.NONE,
                         FeatureLevelHold.open(folder),
                         InstantSource.system(),
                         () -> true,
@@ -78,7 +78,7 @@ public final class LoneLeader implements AutoCloseable {
         return raft;
     }
 
-    public LeaderLayer leading() {
+    public LeaderWiring leading() {
         return leading;
     }
 

@@ -2,7 +2,7 @@ package io.argosy.broker;
 
 import io.argosy.broker.metrics.AlertRules;
 import io.argosy.server.config.HostPort;
-import io.argosy.server.ops.MetricList;
+import io.argosy.server.ops.MetricCatalog;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.URI;
@@ -76,7 +76,7 @@ final class RecordedSeries {
 
     /** That each query of a dashboard finds something, for metrics that were served. */
     String queries(int seconds) {
-        return MetricList.all().stream()
+        return MetricCatalog.all().stream()
                 .filter(metric -> series.keySet().stream()
                         .anyMatch(name ->
                                 name.startsWith(metric.name() + "{") || name.startsWith(metric.name() + "_bucket{")))

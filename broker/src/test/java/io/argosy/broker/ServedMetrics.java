@@ -1,8 +1,8 @@
 package io.argosy.broker;
 
 import io.argosy.server.config.HostPort;
-import io.argosy.server.ops.MetricList;
-import io.argosy.server.ops.MetricList.Metric;
+import io.argosy.server.ops.MetricCatalog;
+import io.argosy.server.ops.MetricCatalog.Metric;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -48,9 +48,10 @@ record ServedMetrics(List<Sample> samples) {
                 .toList());
     }
 
-    /** The label names of each metric in {@link MetricList}. */
+    /** The label names of each metric in {@link MetricCatalog}. */
     static Map<String, Set<String>> documented() {
-        return MetricList.all().stream().collect(Collectors.toMap(Metric::name, metric -> Set.copyOf(metric.labels())));
+        return MetricCatalog.all().stream()
+                .collect(Collectors.toMap(Metric::name, metric -> Set.copyOf(metric.labels())));
     }
 
     /** Of a metric, or of a histogram; empty if it is not served. */

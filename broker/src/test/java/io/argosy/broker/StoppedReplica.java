@@ -5,7 +5,7 @@ import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.audit.AuditLog;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.RocksStateStore;
@@ -24,8 +24,8 @@ import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode.LogReader;
 import io.argosy.raft.core.HardState;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FileSystemDisk;
-import io.argosy.raft.storage.LocalStore;
 import io.argosy.raft.storage.RaftLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,11 +46,11 @@ final class StoppedReplica implements AutoCloseable {
 
     private static final long STATE_MEMORY_BYTES = 16 << 20;
 
-    private final LocalStore store;
+    private final DiskReplicaStore store;
     private final RocksStateStore state;
     private final ReplicatedState replicated;
 
-    private StoppedReplica(LocalStore store, RocksStateStore state) {
+    private StoppedReplica(DiskReplicaStore store, RocksStateStore state) {
         this.store = store;
         this.state = state;
         this.replicated = ReplicatedState.of(state);
@@ -58,7 +58,7 @@ final class StoppedReplica implements AutoCloseable {
 
     /** A snapshot that waits in the folder is taken over. */
     static StoppedReplica open(Path folder, RaftConfig.StorageConfig config) throws IOException {
-        LocalStore store = LocalStore.openStepped(new FileSystemDisk(), folder, config, UUID::randomUUID);
+        DiskReplicaStore store = DiskReplicaStore.openStepped(new FileSystemDisk(), folder, config, UUID::randomUUID);
         StoppedReplica replica =
                 new StoppedReplica(store, RocksStateStore.open(folder.resolve("state"), STATE_MEMORY_BYTES));
         if (store.publishedSnapshot().isPresent()) {
@@ -200,8 +200,8 @@ final class StoppedReplica implements AutoCloseable {
         List<String> lines = new ArrayList<>();
         lines.add("queue " + topic.name() + "/" + queueId + " from " + queues.minOffset(topic.topicId(), queueId)
                 + " to " + queues.maxOffset(topic.topicId(), queueId));
-        List<MessageRun> here = new ArrayList<>();
-        for (MessageRun run : queues.locate(topic.topicId(), queueId, 0, Integer.MAX_VALUE)) {
+        List<ConsecutiveMessageRange> here = new ArrayList<>();
+        for (ConsecutiveMessageRange run : queues.locate(topic.topicId(), queueId, 0, Integer.MAX_VALUE)) {
             if (run.logIndex() >= store.log().firstIndex()) {
                 here.add(run);
             } else { // after a snapshot, until the older log is fetched

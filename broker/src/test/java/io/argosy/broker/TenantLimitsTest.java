@@ -33,7 +33,7 @@ import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.Received;
 import io.argosy.wire.auth.ClusterSecret;
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.grpc.ProtobufFieldLimit;
 import io.grpc.CallOptions;
@@ -316,7 +316,7 @@ class TenantLimitsTest {
     void aCompressedBatchIsAuthorizedAndLimitedBeforeItIsDecompressed() {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "host");
         builder.add(ByteBuffer.wrap(new byte[1 << 20]));
-        byte[] corrupt = CompactBatches.sealed(builder, BodyCodec.ZSTD, 0, 0, 1);
+        byte[] corrupt = CompactBatches.sealed(builder, BodyCompressionCodec.ZSTD, 0, 0, 1);
         Arrays.fill(corrupt, corrupt.length - 12, corrupt.length, (byte) -1);
         CompactBatches.repair(corrupt);
 

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.leader.timer.TransactionCheckScheduler;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.PullConsumer;
@@ -328,7 +328,7 @@ class TenantsTest {
         assertThat(said(new Tenant("payers").receive("billing", "bills"))).matches("paid \\d+ in bills");
         assertThat(inLog(Command.Kind.HOLD_COMPACT))
                 .as("what a checker would be told")
-                .extracting(payload -> StorePendingCompact.decode(payload).topic())
+                .extracting(payload -> StorePendingBatch.decode(payload).topic())
                 .containsOnly("bills");
     }
 

@@ -121,14 +121,14 @@ public final class Catchup implements Callable<Integer> {
         long wantedBytes = (long) logMib << 20;
         long bytes = 0;
         long saidNanos = System.nanoTime();
-        List<CompletableFuture<?>> underWay = new ArrayList<>();
+        List<CompletableFuture<?>> inFlight = new ArrayList<>();
         while (bytes < wantedBytes || (trimmed && !cluster.log(leader).contains("trimmed the log"))) {
             for (int i = 0; i < 256; i++) {
-                underWay.add(producer.sendAsync(Message.of(FILL, body)));
+                inFlight.add(producer.sendAsync(Message.of(FILL, body)));
                 bytes += bodyBytes;
             }
-            CompletableFuture.allOf(underWay.toArray(CompletableFuture[]::new)).join();
-            underWay.clear();
+            CompletableFuture.allOf(inFlight.toArray(CompletableFuture[]::new)).join();
+            inFlight.clear();
             long now = System.nanoTime();
             if (now - saidNanos > REPORT_INTERVAL.toNanos()) {
                 saidNanos = now;
@@ -184,7 +184,7 @@ public final class Catchup implements Callable<Integer> {
     /** Removes a replica and deletes its data directory, which is as large as the log. */
     private static void leave(ProcessCluster cluster, int replica) {
         cluster.remove(replica);
-        RunDirectories.delete(cluster.replicaFolder(replica));
+        RunDirectoryCleaner.delete(cluster.replicaFolder(replica));
     }
 
     /** Runs a step, printing the catch-up progress while it runs and its effect on the load afterwards. */

@@ -66,7 +66,7 @@ public final class Quickstart implements Callable<Integer> {
         // The caller started the cluster, and the cluster keeps running after the demo.
         ProcessCluster cluster = new ProcessCluster(home, folder, basePort, 3, Map.of());
         String run = Long.toString(System.currentTimeMillis(), 36);
-        RocketMqGrpcClients client = new RocketMqGrpcClients(cluster.endpoints(), true);
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         int leaderBefore = cluster.leader().orElseThrow(() -> new IllegalStateException("no replica leads"));
 
         say("==> sending %,d messages with the official Java client; replica %d leads", messages, leaderBefore);
@@ -120,7 +120,7 @@ public final class Quickstart implements Callable<Integer> {
         for (int i = next.getAndIncrement(); i < messages; i = next.getAndIncrement()) {
             String body = run + "-" + i;
             try {
-                producer.send(RocketMqGrpcClients.message(TOPIC, body));
+                producer.send(RocketMqClientFactory.message(TOPIC, body));
                 acks.record(System.nanoTime());
                 acknowledged.add(body);
             } catch (ClientException | RuntimeException e) {
@@ -146,7 +146,7 @@ public final class Quickstart implements Callable<Integer> {
         throw new IllegalStateException("no new leader within " + NEW_LEADER_WAIT_MAX.toSeconds() + " s");
     }
 
-    private Set<String> receive(RocketMqGrpcClients client, String run) throws Exception {
+    private Set<String> receive(RocketMqClientFactory client, String run) throws Exception {
         Set<String> received = ConcurrentHashMap.newKeySet();
         long deadline = System.nanoTime() + RECEIVE_WAIT_MAX.toNanos();
         try (SimpleConsumer consumer = client.simpleConsumer("quickstart-" + run, TOPIC, Duration.ofSeconds(5))) {

@@ -78,7 +78,7 @@ class BitFlipIT {
         }
         try (TestCluster stopped = cluster) {
             stopped.stop();
-            assertThat(LogComparison.of(stopped)).startsWith(LogComparison.EQUAL);
+            assertThat(ReplicaLogComparer.of(stopped)).startsWith(ReplicaLogComparer.EQUAL);
         }
     }
 

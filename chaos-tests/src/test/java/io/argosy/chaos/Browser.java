@@ -222,6 +222,6 @@ final class Browser implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        RunDirectories.delete(folder);
+        RunDirectoryCleaner.delete(folder);
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.chaos.groups.GroupsRun;
 import io.argosy.chaos.run.ChaosRun;
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -29,14 +29,14 @@ import picocli.CommandLine;
 class ChaosIT {
 
     @AutoClose
-    private final PortClaim claim = TestCluster.claimPorts();
+    private final PortBlockReservation claim = TestCluster.claimPorts();
 
     @ParameterizedTest
     @ValueSource(
             strings = {"S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15"})
     void noPromiseIsBroken(String scenario) throws IOException {
         Path folder = Path.of(TestCluster.required("argosy.work")).resolve("chaos");
-        RunDirectories.delete(folder);
+        RunDirectoryCleaner.delete(folder);
 
         List<String> options = new ArrayList<>(List.of(
                 "--home",
@@ -65,6 +65,6 @@ class ChaosIT {
         String report = printed.toString(StandardCharsets.UTF_8);
         assertThat(exitCode).withFailMessage(() -> report).isZero();
         System.out.print(report);
-        RunDirectories.delete(folder);
+        RunDirectoryCleaner.delete(folder);
     }
 }

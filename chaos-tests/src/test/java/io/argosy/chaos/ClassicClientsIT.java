@@ -225,7 +225,7 @@ class ClassicClientsIT {
     void aMessageIsTheSameForAllPairsOfProducersAndConsumersAlsoInOneGroup() throws Exception {
         String topic = "classic-pairs";
         cluster.argosy("topic", "create", topic, "--queues", "1");
-        RocketMqGrpcClients official = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory official = TestCluster.officialClient(cluster.endpoints(), true);
         try (Producer producer = awaitStart(() -> official.producer(topic));
                 ClassicClient sender = ClassicClient.start(NEW, cluster.endpoints())) {
             try (ClassicClient reader = ClassicClient.start(OLD, cluster.endpoints())) {

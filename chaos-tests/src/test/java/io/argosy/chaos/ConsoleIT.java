@@ -147,7 +147,7 @@ class ConsoleIT {
             boolean unused = console.waitFor(30, TimeUnit.SECONDS);
         }
         if (folder != null) {
-            RunDirectories.delete(folder);
+            RunDirectoryCleaner.delete(folder);
         }
     }
 

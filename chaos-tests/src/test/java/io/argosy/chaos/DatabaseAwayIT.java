@@ -81,9 +81,9 @@ class DatabaseAwayIT {
             this.asking = new Application(topic + "-asking");
             this.both = List.of(pushed, asking);
             this.repaired = folder.resolve("repaired");
-            try (Producer producer = new RocketMqGrpcClients(cluster.endpoints(), true).producer(topic)) {
+            try (Producer producer = new RocketMqClientFactory(cluster.endpoints(), true).producer(topic)) {
                 for (int i = 0; i < MESSAGES; i++) {
-                    producer.send(RocketMqGrpcClients.message(topic, "invoice-" + i));
+                    producer.send(RocketMqClientFactory.message(topic, "invoice-" + i));
                 }
             }
             cluster.argosy("group", "create", pushed.group, "--delays", RETRY.toSeconds() + "s", "--timeout", "1m");
@@ -136,7 +136,7 @@ class DatabaseAwayIT {
     @Test
     void withTheJavaClient(TestCluster cluster, @TempDir Path folder) throws Exception {
         Shop shop = new Shop(cluster, "java", folder);
-        RocketMqGrpcClients client = new RocketMqGrpcClients(cluster.endpoints(), true);
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         PushConsumer push = client.pushConsumer(
                 shop.pushed.group,
                 shop.topic,

@@ -61,12 +61,12 @@ class DeadLettersIT {
 
     @Test
     void eachMessageThatAlwaysFailsBecomesOneDeadLetterWhoeverLeads() throws Exception {
-        RocketMqGrpcClients client = new RocketMqGrpcClients(cluster.endpoints(), true);
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         Set<String> sent =
                 IntStream.range(0, MESSAGES).mapToObj(i -> "pay-" + i).collect(Collectors.toSet());
         try (Producer producer = client.producer("pays")) {
             for (String body : sent) {
-                producer.send(RocketMqGrpcClients.message("pays", body));
+                producer.send(RocketMqClientFactory.message("pays", body));
             }
         }
         Map<String, Integer> tried = new ConcurrentHashMap<>();
@@ -110,7 +110,7 @@ class DeadLettersIT {
     }
 
     /** They lie in a topic like others. */
-    private static List<String> readByConsumer(RocketMqGrpcClients client) throws Exception {
+    private static List<String> readByConsumer(RocketMqClientFactory client) throws Exception {
         List<String> bodies = new ArrayList<>();
         try (SimpleConsumer consumer = client.simpleConsumer("auditors", "%DLQ%payers", Duration.ofSeconds(2))) {
             await().atMost(PATIENCE)

@@ -11,7 +11,7 @@ import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.Resource;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -64,8 +64,8 @@ class LostResponsesIT {
             cluster.argosy("group", "create", timed, "--ack-timeout", BOUND.toSeconds() + "s");
             consumers.add(() -> discardAndAwaitRedelivery(address, request(timed)));
             // This consumer group keeps the default timeout, so only the short lease can bring the message back.
-            consumers.add(
-                    () -> discardAndAwaitRedelivery(address, LeaseRenewal.announce(request("lost-renewing-" + route))));
+            consumers.add(() ->
+                    discardAndAwaitRedelivery(address, LeaseRenewalTerms.announce(request("lost-renewing-" + route))));
         });
 
         ExecutorService threads = Executors.newFixedThreadPool(consumers.size());

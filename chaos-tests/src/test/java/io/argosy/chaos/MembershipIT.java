@@ -99,7 +99,7 @@ class MembershipIT {
         assertThat(founderAgain.output()).contains("takes the number of a replica");
         startAgainWithOneThatWasRemovedByHand(founder);
         cluster.stop();
-        assertThat(LogComparison.of(cluster, List.of(4, 5, 6), 0)).startsWith(LogComparison.EQUAL);
+        assertThat(ReplicaLogComparer.of(cluster, List.of(4, 5, 6), 0)).startsWith(ReplicaLogComparer.EQUAL);
     }
 
     private String newestId(String topic) {

@@ -68,7 +68,7 @@ class MessageLifeIT {
 
     @Test
     void everyStepIsToldWhoeverLed() throws Exception {
-        RocketMqGrpcClients client = new RocketMqGrpcClients(cluster.endpoints(), true);
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         AtomicBoolean works = new AtomicBoolean();
         Set<Integer> attempts = ConcurrentHashMap.newKeySet();
         try (Producer producer = client.producer("parcels")) {
@@ -121,7 +121,7 @@ class MessageLifeIT {
 
     @Test
     void aTransactionIsToldWithItsEnd() throws Exception {
-        RocketMqGrpcClients client = new RocketMqGrpcClients(cluster.endpoints(), true);
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         cluster.argosy("topic", "create", "fees", "--type", "normal");
         try (Producer producer = client.transactionProducer("fees", view -> TransactionResolution.UNKNOWN)) {
             for (String key : List.of("kept", "dropped")) {

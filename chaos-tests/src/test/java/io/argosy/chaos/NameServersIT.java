@@ -27,13 +27,13 @@ class NameServersIT {
 
     @Test
     void runningClientGoesOnWithoutNameServersAndAFreshOneHasTheRoutesAgain() throws Exception {
-        RocketMqGrpcClients client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         try (Producer producer = client.producer("routes")) {
-            producer.send(RocketMqGrpcClients.message("routes", "before"));
+            producer.send(RocketMqClientFactory.message("routes", "before"));
 
             cluster.killNameServers();
             for (int i = 0; i < 50; i++) {
-                assertThat(producer.send(RocketMqGrpcClients.message("routes", "without-" + i))
+                assertThat(producer.send(RocketMqClientFactory.message("routes", "without-" + i))
                                 .getMessageId())
                         .isNotNull();
             }
@@ -42,7 +42,7 @@ class NameServersIT {
         }
         await().atMost(Duration.ofSeconds(60)).ignoreExceptions().untilAsserted(() -> {
             try (Producer fresh = client.producer("routes")) {
-                assertThat(fresh.send(RocketMqGrpcClients.message("routes", "after"))
+                assertThat(fresh.send(RocketMqClientFactory.message("routes", "after"))
                                 .getMessageId())
                         .isNotNull();
             }

@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Assumptions;
 /** The unmodified Node.js client. What its scripts print, and the client's log, is in a folder of the test class. */
 final class NodeClient {
 
-    private final NodeJsClientScripts scripts;
+    private final NodeJsScriptRunner scripts;
     private final Path folder;
     private final List<Process> started = new ArrayList<>();
     private Map<String, String> environment = Map.of();
 
-    private NodeClient(NodeJsClientScripts scripts, Path folder) {
+    private NodeClient(NodeJsScriptRunner scripts, Path folder) {
         this.scripts = scripts;
         this.folder = folder;
     }
@@ -33,12 +33,12 @@ final class NodeClient {
 
     /** Skips the test, visibly, where Node.js is not there. */
     static NodeClient find(String name) throws Exception {
-        Optional<NodeJsClientScripts> scripts =
-                NodeJsClientScripts.installed(Path.of(TestCluster.required("argosy.home")));
+        Optional<NodeJsScriptRunner> scripts =
+                NodeJsScriptRunner.installed(Path.of(TestCluster.required("argosy.home")));
         Assumptions.assumeTrue(
                 scripts.isPresent(), "SKIPPED: needs Node.js and its RocketMQ client; run scripts/setup-tests.sh");
         Path folder = Path.of(TestCluster.required("argosy.work")).resolve(name);
-        RunDirectories.delete(folder);
+        RunDirectoryCleaner.delete(folder);
         Files.createDirectories(folder);
         return new NodeClient(scripts.orElseThrow(), folder);
     }

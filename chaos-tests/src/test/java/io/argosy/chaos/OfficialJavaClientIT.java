@@ -46,7 +46,7 @@ class OfficialJavaClientIT {
 
     @Test
     void simpleConsumerReceivesWhatWasSentOverTls() throws Exception {
-        RocketMqGrpcClients client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> sent = send(client, "simple-tls", 100);
 
         assertThat(receive(client, "simple-tls-group", "simple-tls", sent.size()))
@@ -57,7 +57,7 @@ class OfficialJavaClientIT {
     void simpleConsumerReceivesWhatWasSentInPlaintextThroughAnyReplica() throws Exception {
         Set<String> sent = send(TestCluster.officialClient(cluster.replicaAddress(1), false), "simple-plain", 50);
 
-        RocketMqGrpcClients other = TestCluster.officialClient(cluster.replicaAddress(3), false);
+        RocketMqClientFactory other = TestCluster.officialClient(cluster.replicaAddress(3), false);
 
         assertThat(receive(other, "simple-plain-group", "simple-plain", sent.size()))
                 .isEqualTo(sent);
@@ -65,7 +65,7 @@ class OfficialJavaClientIT {
 
     @Test
     void pushConsumerReceivesEverything() throws Exception {
-        RocketMqGrpcClients client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> sent = send(client, "push", 200);
         Set<String> received = ConcurrentHashMap.newKeySet();
 
@@ -128,7 +128,7 @@ class OfficialJavaClientIT {
     @Test
     void consumersGetWhatTheirFiltersWantAlthoughTheLeaderIsKilled() throws Exception {
         sendTogether("filters", Compression.NONE, 300);
-        RocketMqGrpcClients client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> byCondition = ConcurrentHashMap.newKeySet();
         PushConsumer push = client.pushConsumer(
                 "filters-push", "filters", new FilterExpression("number >= 200", FilterExpressionType.SQL92), view -> {
@@ -188,7 +188,7 @@ class OfficialJavaClientIT {
 
     @Test
     void messageThatIsNotAcknowledgedComesAgainWithTheNextAttempt() throws Exception {
-        RocketMqGrpcClients client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         send(client, "redelivery", 1);
 
         try (SimpleConsumer consumer = client.simpleConsumer("redelivery-group", "redelivery", Duration.ofSeconds(5))) {
@@ -206,7 +206,7 @@ class OfficialJavaClientIT {
 
     @Test
     void everythingAcknowledgedIsReceivedAlthoughTheLeaderIsKilledInTheMiddle() throws Exception {
-        RocketMqGrpcClients client = TestCluster.officialClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
         Set<String> sent;
         int killed;
         try (Producer producer = client.producer("kill")) {
@@ -221,7 +221,7 @@ class OfficialJavaClientIT {
         await().atMost(PATIENCE).until(() -> cluster.leader().isPresent());
     }
 
-    private static Set<String> send(RocketMqGrpcClients client, String topic, int count) throws Exception {
+    private static Set<String> send(RocketMqClientFactory client, String topic, int count) throws Exception {
         try (Producer producer = client.producer(topic)) {
             return send(producer, topic, 0, count);
         }
@@ -234,9 +234,9 @@ class OfficialJavaClientIT {
             String body = topic + "-" + i;
             bodies.add(body);
             if (i % 2 == 0) {
-                producer.send(RocketMqGrpcClients.message(topic, body));
+                producer.send(RocketMqClientFactory.message(topic, body));
             } else {
-                receipts.add(producer.sendAsync(RocketMqGrpcClients.message(topic, body)));
+                receipts.add(producer.sendAsync(RocketMqClientFactory.message(topic, body)));
             }
         }
         for (CompletableFuture<SendReceipt> receipt : receipts) {
@@ -245,7 +245,7 @@ class OfficialJavaClientIT {
         return bodies;
     }
 
-    private static Set<String> receive(RocketMqGrpcClients client, String group, String topic, int count)
+    private static Set<String> receive(RocketMqClientFactory client, String group, String topic, int count)
             throws Exception {
         Set<String> received = ConcurrentHashMap.newKeySet();
         try (SimpleConsumer consumer = client.simpleConsumer(group, topic, Duration.ofSeconds(2))) {

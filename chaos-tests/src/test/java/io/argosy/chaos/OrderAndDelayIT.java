@@ -113,7 +113,7 @@ class OrderAndDelayIT {
 
     @Test
     void messagesOfAGroupStayInOrderWhoeverLeads() throws Exception {
-        RocketMqGrpcClients client = new RocketMqGrpcClients(cluster.endpoints(), true);
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         Work simple = new Work("simple");
         Work push = new Work("push");
         AtomicBoolean over = new AtomicBoolean();
@@ -162,7 +162,7 @@ class OrderAndDelayIT {
     /** Each comes once and never early, but for those that were recalled. */
     @Test
     void delayedMessagesComeAtTheirTimeWhoeverLeads() throws Exception {
-        RocketMqGrpcClients client = new RocketMqGrpcClients(cluster.endpoints(), true);
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         Map<String, Instant> due = new ConcurrentHashMap<>();
         Map<String, Long> lateMillis = new ConcurrentHashMap<>();
         Random random = new Random(7);
@@ -186,7 +186,8 @@ class OrderAndDelayIT {
                 for (int i = first; i < Math.min(DELAYED, first + SENT_AT_ONCE); i++) {
                     String body = "remind-" + i;
                     due.put(body, begin.plusMillis(random.nextInt(spreadMillis)));
-                    sends.put(body, producer.sendAsync(RocketMqGrpcClients.message("reminders", body, due.get(body))));
+                    sends.put(
+                            body, producer.sendAsync(RocketMqClientFactory.message("reminders", body, due.get(body))));
                 }
                 for (Map.Entry<String, CompletableFuture<SendReceipt>> send : sends.entrySet()) {
                     SendReceipt receipt = send.getValue().join();
@@ -221,7 +222,7 @@ class OrderAndDelayIT {
     /** Some producers commit, some roll back, some say nothing and are asked; the leader dies meanwhile. */
     @Test
     void transactionsAreCommittedOnceOrNever() throws Exception {
-        RocketMqGrpcClients client = new RocketMqGrpcClients(cluster.endpoints(), true);
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
         Set<String> expected = ConcurrentHashMap.newKeySet();
         List<String> received = new ArrayList<>();
         try (Producer producer = client.transactionProducer(
@@ -236,7 +237,7 @@ class OrderAndDelayIT {
             for (int i = 0; i < 40; i++) {
                 String body = "pay-" + i;
                 Transaction transaction = producer.beginTransaction();
-                producer.send(RocketMqGrpcClients.message("payments", body), transaction);
+                producer.send(RocketMqClientFactory.message("payments", body), transaction);
                 if (i % 5 == 0) {
                     transaction.commit();
                 } else if (i % 5 == 1) {
@@ -267,7 +268,7 @@ class OrderAndDelayIT {
                 .size();
     }
 
-    private static Void produce(RocketMqGrpcClients client, int share) throws Exception {
+    private static Void produce(RocketMqClientFactory client, int share) throws Exception {
         try (Producer producer = client.producer("steps")) {
             for (int number = 1; number <= MESSAGES_OF_A_GROUP; number++) {
                 for (int group = share; group < GROUPS; group += PRODUCERS) {
@@ -282,7 +283,7 @@ class OrderAndDelayIT {
         long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
         while (true) {
             try {
-                producer.send(RocketMqGrpcClients.message("steps", group, Integer.toString(number)));
+                producer.send(RocketMqClientFactory.message("steps", group, Integer.toString(number)));
                 return;
             } catch (ClientException e) {
                 if (System.nanoTime() - deadlineNanos > 0) {
@@ -293,7 +294,7 @@ class OrderAndDelayIT {
     }
 
     /** Now and then it forgets the rest of an answer: that comes again, in order. */
-    private static Void consume(RocketMqGrpcClients client, Work work, Random random, AtomicBoolean over)
+    private static Void consume(RocketMqClientFactory client, Work work, Random random, AtomicBoolean over)
             throws Exception {
         try (SimpleConsumer consumer = client.simpleConsumer("simple", "steps", Duration.ofSeconds(2))) {
             while (!over.get()) {

@@ -27,7 +27,7 @@ class PackageIT {
 
     @BeforeAll
     static void unpack() throws Exception {
-        RunDirectories.delete(FOLDER);
+        RunDirectoryCleaner.delete(FOLDER);
         Files.createDirectories(FOLDER);
         Ended laidOut = run(
                 Map.of(),
@@ -42,7 +42,7 @@ class PackageIT {
 
     @AfterAll
     static void delete() {
-        RunDirectories.delete(FOLDER);
+        RunDirectoryCleaner.delete(FOLDER);
     }
 
     @Test

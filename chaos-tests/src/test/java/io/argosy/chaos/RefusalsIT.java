@@ -95,7 +95,7 @@ class RefusalsIT {
 
     private static void holdConnectionTo(int replica) throws ClientException {
         try {
-            holders.add(RocketMqGrpcClients.of(cluster.replicaAddress(replica), false, "narrow", SECRET)
+            holders.add(RocketMqClientFactory.of(cluster.replicaAddress(replica), false, "narrow", SECRET)
                     .producer(TOPIC));
         } catch (IllegalStateException heldAlready) {
             // A producer also connects to one address of its route.

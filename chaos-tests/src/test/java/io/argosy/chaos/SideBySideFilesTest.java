@@ -2,7 +2,7 @@ package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.server.config.ConfigReference;
+import io.argosy.server.config.ConfigDocsGenerator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,7 +103,7 @@ class SideBySideFilesTest {
 
     private static void assertCurrent(String name, String table) throws IOException {
         Path page = Path.of("../docs", name);
-        String expected = ConfigReference.withSection(Files.readString(page), "differences", table);
+        String expected = ConfigDocsGenerator.withSection(Files.readString(page), "differences", table);
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(page, expected);
         }

@@ -45,7 +45,7 @@ class SnapshotIT {
             send(cluster, 0, 300);
             int behind = cluster.leader().orElseThrow() % 3 + 1;
             cluster.kill(behind);
-            long had = LogComparison.lastIndex(cluster, behind);
+            long had = ReplicaLogComparer.lastIndex(cluster, behind);
             int sent = 300;
             // Until what it needs next is gone: only a snapshot can help then.
             while (firstSegment(cluster, cluster.leader().orElseThrow()) <= had + 1) {
@@ -88,7 +88,7 @@ class SnapshotIT {
             cluster.argosy("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
             assertHasAllThatIsKept(cluster, expected);
             cluster.script("kill", "all");
-            assertThat(LogComparison.of(cluster)).startsWith(LogComparison.EQUAL);
+            assertThat(ReplicaLogComparer.of(cluster)).startsWith(ReplicaLogComparer.EQUAL);
         }
     }
 

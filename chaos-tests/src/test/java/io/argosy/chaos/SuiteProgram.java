@@ -41,7 +41,7 @@ final class SuiteProgram {
     static Map<String, Observations> run(String broker, List<String> wrapper, Map<String, String> environment)
             throws IOException, InterruptedException {
         Path folder = home().resolve("chaos-tests/target/side-by-side").resolve(broker);
-        RunDirectories.delete(folder);
+        RunDirectoryCleaner.delete(folder);
         Path classes = Files.createDirectories(folder.resolve("classes"));
         compile(classes);
         List<String> command = new ArrayList<>(wrapper);

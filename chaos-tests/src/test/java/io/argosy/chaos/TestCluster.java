@@ -8,7 +8,7 @@ import io.argosy.broker.ClusterReadiness.ReplicaState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.connection.ResolvedSubcommand;
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
 import java.io.IOException;
@@ -42,11 +42,15 @@ final class TestCluster extends ProcessCluster {
     private static final Pattern FEATURE_LEVEL =
             Pattern.compile("^argosy_feature_level(?:\\{[^}]*\\})? (\\d+)", Pattern.MULTILINE);
 
-    private final PortClaim claim;
+    private final PortBlockReservation claim;
     private final int featureLevelMin;
 
     private TestCluster(
-            Path folder, PortClaim claim, int replicas, int featureLevelMin, Map<String, String> environment) {
+            Path folder,
+            PortBlockReservation claim,
+            int replicas,
+            int featureLevelMin,
+            Map<String, String> environment) {
         super(
                 Path.of(required("argosy.home")),
                 folder,
@@ -68,8 +72,8 @@ final class TestCluster extends ProcessCluster {
     }
 
     /** Claims the ports for a cluster of processes. The name server's port is the cluster's base port. */
-    static PortClaim claimPorts() {
-        return PortClaim.take(CLAIMED_GROUPS);
+    static PortBlockReservation claimPorts() {
+        return PortBlockReservation.take(CLAIMED_GROUPS);
     }
 
     static TestCluster start(String name, Map<String, String> environment) {
@@ -78,7 +82,7 @@ final class TestCluster extends ProcessCluster {
 
     static TestCluster start(String name, int replicas, Map<String, String> environment) {
         Path folder = Path.of(required("argosy.work")).resolve(name);
-        RunDirectories.delete(folder);
+        RunDirectoryCleaner.delete(folder);
         int featureLevelMin = environment.containsKey("CHAOS_RELEASE") ? 0 : Feature.LEVEL_SUPPORTED;
         TestCluster cluster = new TestCluster(folder, claimPorts(), replicas, featureLevelMin, environment);
         try {
@@ -179,7 +183,7 @@ final class TestCluster extends ProcessCluster {
         try (claim) {
             super.close();
             keepLogs();
-            RunDirectories.delete(folder());
+            RunDirectoryCleaner.delete(folder());
         }
     }
 
@@ -190,7 +194,7 @@ final class TestCluster extends ProcessCluster {
         }
         Path kept = Path.of(required("argosy.home"), "chaos-tests/target/cluster-logs")
                 .resolve(folder().getFileName());
-        RunDirectories.delete(kept);
+        RunDirectoryCleaner.delete(kept);
         try {
             Files.createDirectories(kept.getParent());
             Files.move(logs, kept);
@@ -200,8 +204,9 @@ final class TestCluster extends ProcessCluster {
     }
 
     /** Only the long run uses the client's default request timeout of 3 s, which a busy machine can exceed. */
-    static RocketMqGrpcClients officialClient(String endpoints, boolean tls) {
-        return new RocketMqGrpcClients(endpoints, tls, Duration.ofSeconds(Boolean.getBoolean("argosy.long") ? 3 : 15));
+    static RocketMqClientFactory officialClient(String endpoints, boolean tls) {
+        return new RocketMqClientFactory(
+                endpoints, tls, Duration.ofSeconds(Boolean.getBoolean("argosy.long") ? 3 : 15));
     }
 
     /** A property that Maven sets. */

@@ -74,14 +74,14 @@ class UndeleteIT {
                         .deliverAfter(Duration.ofSeconds(i + 1))
                         .build());
             }
-            RocketMqGrpcClients official = new RocketMqGrpcClients(cluster.endpoints(), false);
+            RocketMqClientFactory official = new RocketMqClientFactory(cluster.endpoints(), false);
 
             Set<String> acknowledged = new HashSet<>();
             try (var theirs = official.producer(TOPIC);
                     Load ours = new Load(
                             "ours-", body -> producer.sendAsync(message(body).build()));
                     Load others =
-                            new Load("theirs-", body -> theirs.sendAsync(RocketMqGrpcClients.message(TOPIC, body)))) {
+                            new Load("theirs-", body -> theirs.sendAsync(RocketMqClientFactory.message(TOPIC, body)))) {
                 List<Load> loads = List.of(ours, others);
                 loads.forEach(Load::awaitMore);
                 cluster.argosy("topic", "delete", TOPIC, "--yes");
@@ -171,7 +171,7 @@ class UndeleteIT {
     }
 
     /** An official client acknowledges under the name that the message tells it. */
-    private static void readUnderAnotherName(RocketMqGrpcClients official, String topic) throws Exception {
+    private static void readUnderAnotherName(RocketMqClientFactory official, String topic) throws Exception {
         try (var consumer = official.simpleConsumer("late", topic, Duration.ofSeconds(2))) {
             await().atMost(PATIENCE)
                     .ignoreExceptionsInstanceOf(ClientException.class)

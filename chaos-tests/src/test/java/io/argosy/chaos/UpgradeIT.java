@@ -114,7 +114,7 @@ class UpgradeIT {
             for (int i = 0; open; i++) {
                 String body = "order-" + i;
                 try {
-                    producer.send(RocketMqGrpcClients.message(TOPIC, body));
+                    producer.send(RocketMqClientFactory.message(TOPIC, body));
                     sent.add(body);
                 } catch (ClientException | RuntimeException e) {
                     failures.add(e);

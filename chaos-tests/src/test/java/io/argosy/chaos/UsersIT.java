@@ -76,7 +76,7 @@ class UsersIT {
     void stop() throws Exception {
         node.stop();
         before.close();
-        RunDirectories.delete(certificates);
+        RunDirectoryCleaner.delete(certificates);
     }
 
     /** An application: sends one message after the other, with the official Java client. */
@@ -90,7 +90,7 @@ class UsersIT {
 
         private volatile boolean open = true;
 
-        Shop(RocketMqGrpcClients client, String name) throws ClientException {
+        Shop(RocketMqClientFactory client, String name) throws ClientException {
             this.producer = client.producer("orders");
             this.name = name;
             thread.start();
@@ -100,7 +100,7 @@ class UsersIT {
             for (int i = 0; open; i++) {
                 String body = name + "-" + i;
                 try {
-                    producer.send(RocketMqGrpcClients.message("orders", body));
+                    producer.send(RocketMqClientFactory.message("orders", body));
                     sent.add(body);
                 } catch (UnauthorizedException | ForbiddenException e) {
                     refusals.add(e);
@@ -205,7 +205,7 @@ class UsersIT {
         store();
         Set<String> sent = new HashSet<>();
         node.start("old.log", "consume.js", "push", before.endpoints(), "orders", "billing", "*");
-        try (Shop shop = new Shop(new RocketMqGrpcClients(before.endpoints(), true), "old")) {
+        try (Shop shop = new Shop(new RocketMqClientFactory(before.endpoints(), true), "old")) {
             shop.sendsMore(20);
             for (int replica = 1; replica <= 3; replica++) {
                 int upgraded = replica;
@@ -238,7 +238,7 @@ class UsersIT {
                     secret));
             // One talks to the name server, the other one to the brokers.
             String brokers = now.replicaAddress(1) + ";" + now.replicaAddress(2) + ";" + now.replicaAddress(3);
-            try (Shop signing = new Shop(RocketMqGrpcClients.of(brokers, true, "shop", secret), "new")) {
+            try (Shop signing = new Shop(RocketMqClientFactory.of(brokers, true, "shop", secret), "new")) {
                 shop.finish();
                 sent.addAll(shop.sent);
                 node.stop();

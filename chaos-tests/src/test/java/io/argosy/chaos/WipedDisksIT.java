@@ -27,8 +27,8 @@ class WipedDisksIT {
         try (TestCluster cluster = TestCluster.start("wiped")) {
             send(cluster, "before");
             cluster.script("kill", "all");
-            RunDirectories.delete(cluster.replicaFolder(2));
-            RunDirectories.delete(cluster.replicaFolder(3));
+            RunDirectoryCleaner.delete(cluster.replicaFolder(2));
+            RunDirectoryCleaner.delete(cluster.replicaFolder(3));
 
             cluster.script("restart", "all");
 
@@ -38,7 +38,7 @@ class WipedDisksIT {
 
             cluster.script("kill", "all");
             for (int replica = 1; replica <= cluster.nodes(); replica++) {
-                RunDirectories.delete(cluster.replicaFolder(replica));
+                RunDirectoryCleaner.delete(cluster.replicaFolder(replica));
             }
 
             cluster.script("start");
@@ -50,8 +50,8 @@ class WipedDisksIT {
                         .extracting(message -> message.getBody().toStringUtf8())
                         .containsExactly("after");
             }
-            try (Producer producer = new RocketMqGrpcClients(cluster.endpoints(), true).producer(TOPIC)) {
-                assertThat(producer.send(RocketMqGrpcClients.message(TOPIC, "official"))
+            try (Producer producer = new RocketMqClientFactory(cluster.endpoints(), true).producer(TOPIC)) {
+                assertThat(producer.send(RocketMqClientFactory.message(TOPIC, "official"))
                                 .getMessageId())
                         .isNotNull();
             }

@@ -89,7 +89,7 @@ public final class Namesrv implements AutoCloseable {
         metrics.gauge(
                 "argosy.namesrv.refused",
                 "Replicas that are kept out, because another group or process has their name",
-                () -> table.refused().size());
+                () -> table.rejected().size());
         ClientLimits limits = ClientLimits.ofProcess(CONNECTION_BYTES);
         limits.describeTo(metrics::gauge);
         InstantSource clock = InstantSource.system();

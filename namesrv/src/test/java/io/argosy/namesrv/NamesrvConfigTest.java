@@ -3,7 +3,7 @@ package io.argosy.namesrv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.server.config.ConfigReference;
+import io.argosy.server.config.ConfigDocsGenerator;
 import io.argosy.server.config.ConfigSources;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.tls.ServerTlsConfig;
@@ -52,7 +52,7 @@ final class NamesrvConfigTest {
     void everyKeyIsDocumented() throws Exception {
         String document = Files.readString(DOCUMENT);
         String expected =
-                ConfigReference.withSection(document, "namesrv", ConfigReference.markdown(NamesrvConfig.KEYS));
+                ConfigDocsGenerator.withSection(document, "namesrv", ConfigDocsGenerator.markdown(NamesrvConfig.KEYS));
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(DOCUMENT, expected);
         } else {

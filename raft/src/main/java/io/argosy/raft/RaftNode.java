@@ -62,7 +62,7 @@ public interface RaftNode extends AutoCloseable {
      * Reports whether the application rejects new commands for lack of space. The group treats this as a full disk, and
      * transfers leadership to a replica with free space if there is one (R35).
      */
-    void setRejectsWrites(boolean refuses);
+    void setRejectsWrites(boolean rejects);
 
     /**
      * Stops the replica and all its threads. A leader first transfers leadership to an eligible replica, or otherwise
@@ -71,7 +71,7 @@ public interface RaftNode extends AutoCloseable {
     @Override
     void close();
 
-    /** Administrative operations, which only the leader performs. {@link ChangeRejection} describes a rejection. */
+    /** Administrative operations, which only the leader performs. {@link RaftAdminRejection} describes a rejection. */
     interface AdminOperations {
 
         /**

@@ -9,11 +9,11 @@ import java.util.UUID;
  *
  * @param groupUuid empty while the store belongs to no group
  * @param membership the membership in effect on this replica, whether committed or not
- * @param stranger whether the store is not a voter of the group that it sees, and is waiting to be added
+ * @param nonMember whether the store is not a voter of the group that it sees, and is waiting to be added
  * @param spareBytes the size of trimmed files kept for reuse. They count as free space, because they are deleted before
  *     any write is rejected
  * @param diskFull whether new entries do not fit, because the disk is full or the log has reached its maximum size
- * @param hollow whether the replica is backfilling entries below {@code firstIndex} that the state still refers to (D2)
+ * @param backfilling whether the replica is backfilling entries below {@code firstIndex} that the state still refers to (D2)
  * @param catchup the transfer from a peer that is in progress, if any
  * @param handingOverTo the target of the leadership transfer in progress, if any
  * @param failure the reason why the replica stopped, if it did
@@ -23,7 +23,7 @@ public record RaftStatus(
         UUID storeUuid,
         Optional<UUID> groupUuid,
         Optional<Membership> membership,
-        boolean stranger,
+        boolean nonMember,
         RaftRole role,
         long term,
         Optional<ReplicaId> leader,
@@ -39,7 +39,7 @@ public record RaftStatus(
         List<CorruptRange> damage,
         boolean diskSlow,
         boolean diskFull,
-        boolean hollow,
+        boolean backfilling,
         Optional<CatchUpProgress> catchup,
         Optional<String> failure) {
 

@@ -9,7 +9,7 @@ import java.util.List;
  * @param finished the number of completed passes
  * @param doneBytes the bytes verified in the current or last pass
  * @param totalBytes the total bytes of that pass
- * @param damaged the number of corrupt locations found by the scrubber or by other reads
+ * @param corrupt the number of corrupt locations found by the scrubber or by other reads
  * @param repaired the number of those locations that were repaired
  * @param open descriptions of the unrepaired corruption, for operators
  */
@@ -18,7 +18,7 @@ public record ScrubStatus(
         long finished,
         long doneBytes,
         long totalBytes,
-        long damaged,
+        long corrupt,
         long repaired,
         List<String> open) {
 

@@ -49,8 +49,8 @@ public interface Publisher {
      * @param error empty if the message was stored
      * @param offset the queue offset; 0 for a delayed or half message, which is not in a queue yet
      * @param topicNumber the topic's number in the offset IDs of remoting clients; 0 without a sender ID
-     * @param transactionId present for a half message; see {@link Transactions}
-     * @param recallHandle present for a delayed message; see {@link DelayedMessages}
+     * @param transactionId present for a half message; see {@link EndTransactionApi}
+     * @param recallHandle present for a delayed message; see {@link DelayedRecallApi}
      */
     record MessageResult(
             ByteBuffer messageId,

@@ -2,7 +2,7 @@ package io.argosy.broker.api;
 
 import java.time.Duration;
 
-/** The limits to which the broker reduces the requests of {@link QueueReads} and {@link MessageLeases}. */
+/** The limits to which the broker reduces the requests of {@link PullByOffsetApi} and {@link ReceiveAndAckApi}. */
 public final class ReadLimits {
 
     /** The longest time that a request waits for a message. */

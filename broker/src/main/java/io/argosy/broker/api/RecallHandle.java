@@ -2,9 +2,9 @@ package io.argosy.broker.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.pending.PendingMessage;
-import io.argosy.wire.batch.RecallHandles;
+import io.argosy.wire.batch.RecallHandleCodec;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -13,18 +13,18 @@ import java.util.Optional;
 
 /**
  * The decoded form of a recall handle or a transaction ID. A client uses a recall handle to cancel a delayed message,
- * and a transaction ID to commit or roll back a half message. {@link RecallHandles} defines the text form.
+ * and a transaction ID to commit or roll back a half message. {@link RecallHandleCodec} defines the text form.
  *
  * @param dueMillis the delivery time; 0 for a half message
  */
 public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
 
-    public RecallHandle(String brokerGroup, int topicId, EnqueueCondition until, long ticket, String messageId) {
+    public RecallHandle(String brokerGroup, int topicId, PendingReleaseCondition until, long ticket, String messageId) {
         this(brokerGroup, topicId, until.code(), ticket, messageId);
     }
 
     public String encode() {
-        return RecallHandles.text(brokerGroup, topicId, dueMillis, ticket, messageId);
+        return RecallHandleCodec.text(brokerGroup, topicId, dueMillis, ticket, messageId);
     }
 
     /**
@@ -44,8 +44,8 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
         try {
             ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
             if (bytes.remaining() < 26
-                    || bytes.get(0) != RecallHandles.VERSION
-                    || bytes.getInt(bytes.limit() - 4) != RecallHandles.checksum(bytes.array())) {
+                    || bytes.get(0) != RecallHandleCodec.VERSION
+                    || bytes.getInt(bytes.limit() - 4) != RecallHandleCodec.checksum(bytes.array())) {
                 return Optional.empty();
             }
             bytes.limit(bytes.limit() - 4).position(1);

@@ -2,12 +2,12 @@ package io.argosy.broker.metrics;
 
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.quota.QuotaMeter;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
 import io.argosy.broker.protocol.stream.ProduceMeter;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.proto.v1.GaugeValue;
 import io.argosy.proto.v2.Code;
-import io.argosy.raft.GroupClock;
+import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
@@ -111,11 +111,11 @@ public final class BrokerMetrics {
     }
 
     /** Wraps the RPC handlers so that they record latency, errors and delivered messages. */
-    public Map<String, LeaderMethod> metered(Map<String, LeaderMethod> calls) {
+    public Map<String, LeaderOnlyRpcMethod> metered(Map<String, LeaderOnlyRpcMethod> calls) {
         Counter delivered = Counter.builder("argosy.deliver")
                 .description("Messages handed to consumers by this replica as the leader")
                 .register(registry);
-        Map<String, LeaderMethod> metered = new HashMap<>(calls);
+        Map<String, LeaderOnlyRpcMethod> metered = new HashMap<>(calls);
         metered.replaceAll((method, call) -> call.with(new MeteredCall(
                 call.handler(), callLatency(method), reason -> countRejection(method, reason), delivered, nanoClock)));
         return metered;
@@ -224,7 +224,7 @@ public final class BrokerMetrics {
     }
 
     /** Registers the gauge for this machine's clock skew relative to the other replicas. */
-    public void clock(Supplier<GroupClock.ClockSkew> standing) {
+    public void clock(Supplier<MajorityWallClock.ClockSkew> standing) {
         gauge(
                 "argosy.clock.ahead.seconds",
                 "How far this machine's clock is ahead of those of most replicas; below 0 if it is behind",
@@ -233,7 +233,7 @@ public final class BrokerMetrics {
 
     /** Registers the gauges for this replica's registration with each name server. */
     public void registration(
-            Collection<String> nameServers, Predicate<String> accepts, Predicate<String> refusesSecret) {
+            Collection<String> nameServers, Predicate<String> accepts, Predicate<String> rejectsSecret) {
         for (String nameServer : nameServers) {
             gauge(
                     "argosy.registration.accepted",
@@ -244,7 +244,7 @@ public final class BrokerMetrics {
                     "argosy.registration.secret.refused",
                     "1 while the name server refuses the cluster secret of this replica",
                     Tags.of("name_server", nameServer),
-                    () -> refusesSecret.test(nameServer) ? 1 : 0);
+                    () -> rejectsSecret.test(nameServer) ? 1 : 0);
         }
     }
 
@@ -264,7 +264,7 @@ public final class BrokerMetrics {
         total(
                 "argosy.scrub.damaged",
                 "Places found to be damaged",
-                () -> status.get().damaged());
+                () -> status.get().corrupt());
         total(
                 "argosy.scrub.repaired",
                 "Damaged places that are whole again",
@@ -301,16 +301,16 @@ public final class BrokerMetrics {
                 "Messages that wait for their time or for the end of their transaction",
                 () -> waiting.totals().messages());
         gauge("argosy.waiting.bytes", "Their bytes", () -> waiting.totals().bytes());
-        OverdueMessageGauges trouble = new OverdueMessageGauges(waiting, clock);
+        OverdueMessageGauges issue = new OverdueMessageGauges(waiting, clock);
         gauge(
                 "argosy.waiting.overdue.seconds",
                 "How long ago the time of a message came that still waits, on the leader",
-                () -> leading.getAsBoolean() ? trouble.overdueSeconds() : 0);
+                () -> leading.getAsBoolean() ? issue.overdueSeconds() : 0);
         gauge(
                 "argosy.transactions.parked",
                 "Transactions that have not ended after all questions to their producers, on the leader; counted up to "
                         + OverdueMessageGauges.PARKED_MAX,
-                () -> leading.getAsBoolean() ? trouble.parked() : 0);
+                () -> leading.getAsBoolean() ? issue.parked() : 0);
     }
 
     /** Registers the gauges for the heap used by in-flight messages and backlogs, by purpose. */

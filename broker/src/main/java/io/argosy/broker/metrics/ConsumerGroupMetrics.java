@@ -42,7 +42,7 @@ public final class ConsumerGroupMetrics {
     private final MultiGauge inFlight;
     private final MultiGauge allFail;
     private final MultiGauge paused;
-    private final MultiGauge filterRefused;
+    private final MultiGauge filterRejected;
     private final TaggedCounterFamily deletedUnread;
     private final TaggedCounterFamily deadLetters;
     private final AtomicInteger leftOut = new AtomicInteger();
@@ -52,7 +52,7 @@ public final class ConsumerGroupMetrics {
      *
      * @param losses the messages deleted unread for all groups, largest first; used for groups beyond the pair limit
      * @param deadLetters returns the total number of a group's dead-letter messages
-     * @param refused the groups in which a consumer's filter was rejected; they may have no stored state yet
+     * @param rejected the groups in which a consumer's filter was rejected; they may have no stored state yet
      * @param waits tests, by group name and topic ID, whether the group is backing off because all messages fail
      */
     public record Sources(
@@ -61,7 +61,7 @@ public final class ConsumerGroupMetrics {
             TopicProgress.StoreTimes storeTimes,
             Supplier<List<Loss>> losses,
             ToLongFunction<String> deadLetters,
-            Supplier<Set<String>> refused,
+            Supplier<Set<String>> rejected,
             BiPredicate<String, Integer> waits,
             InstantSource clock) {}
 
@@ -82,7 +82,7 @@ public final class ConsumerGroupMetrics {
         this.paused = MultiGauge.builder("argosy.group.paused")
                 .description("1 while the group is paused, and gets no messages")
                 .register(registry);
-        this.filterRefused = MultiGauge.builder("argosy.group.filter.refused")
+        this.filterRejected = MultiGauge.builder("argosy.group.filter.refused")
                 .description("1 while a consumer of the group gets nothing of a topic, because its filter is refused")
                 .register(registry);
         // Never decreases, because Prometheus would interpret that as a process restart.
@@ -150,17 +150,17 @@ public final class ConsumerGroupMetrics {
         inFlight.register(inFlights, true);
         allFail.register(waiting, true);
         paused.register(pauses, true);
-        filterRefused.register(refusals(names.subList(0, told)), true);
+        filterRejected.register(rejections(names.subList(0, told)), true);
         deletedUnread.update(losses);
         deadLetters.update(letters);
     }
 
-    private List<MultiGauge.Row<?>> refusals(List<String> told) {
-        Set<String> refused = sources.refused.get();
-        return Stream.concat(told.stream(), refused.stream().limit(PAIRS_MAX))
+    private List<MultiGauge.Row<?>> rejections(List<String> told) {
+        Set<String> rejected = sources.rejected.get();
+        return Stream.concat(told.stream(), rejected.stream().limit(PAIRS_MAX))
                 .distinct()
                 .<MultiGauge.Row<?>>map(
-                        name -> MultiGauge.Row.of(Tags.of("group", name), refused.contains(name) ? 1 : 0))
+                        name -> MultiGauge.Row.of(Tags.of("group", name), rejected.contains(name) ? 1 : 0))
                 .toList();
     }
 

@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
  * response.
  */
 record MeteredCall(
-        LeaderRpcHandler call, Timer latency, Consumer<String> refused, Counter delivered, LongSupplier nanoClock)
+        LeaderRpcHandler call, Timer latency, Consumer<String> rejected, Counter delivered, LongSupplier nanoClock)
         implements LeaderRpcHandler {
 
     /**
@@ -83,7 +83,7 @@ record MeteredCall(
             int code = code(response);
             if (code != 0 && code != Code.OK_VALUE && code != Code.MESSAGE_NOT_FOUND_VALUE) {
                 Code named = Code.forNumber(code);
-                refused.accept(named == null ? Integer.toString(code) : named.name());
+                rejected.accept(named == null ? Integer.toString(code) : named.name());
             }
             super.next(response);
         }

@@ -28,7 +28,7 @@ final class PeerMetrics implements Runnable {
     private final Supplier<RaftStatus> status;
     private final Set<ReplicaId> configured;
     private final LongSupplier nanoClock;
-    private final FollowerLag followerLag = new FollowerLag();
+    private final FollowerLagEstimator followerLag = new FollowerLagEstimator();
     private final Map<ReplicaId, List<Gauge>> shown = new HashMap<>();
 
     /**

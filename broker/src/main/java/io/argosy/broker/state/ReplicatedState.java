@@ -4,7 +4,7 @@ import io.argosy.broker.state.audit.AuditLog;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
-import io.argosy.broker.state.group.ConsumerRecords;
+import io.argosy.broker.state.group.ConsumerMetadataTable;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.CompactBatchApplier;
 import io.argosy.broker.state.queue.PublishApplier;
@@ -32,7 +32,7 @@ public record ReplicatedState(
         PendingMessageTable pending,
         ClusterSettingsApplier settings,
         AuditLog changes,
-        ConsumerRecords consumers) {
+        ConsumerMetadataTable consumers) {
 
     /** Creates all appliers and loads their persisted state from the store. */
     public static ReplicatedState of(StateStore store) {
@@ -55,7 +55,7 @@ public record ReplicatedState(
         var released = new ConditionalEnqueueApplier(topics, queues, progress, waiting, published, features);
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
         AuditLog changes = new AuditLog(store);
-        ConsumerRecords consumers = new ConsumerRecords(store);
+        ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
         BrokerStateMachine machine = new BrokerStateMachine(
                 store,
                 List.of(

@@ -54,15 +54,15 @@ final class LimitsTable {
                     Unit.BYTES,
                     "broker.leader.publish.MessageValidator#MESSAGE_GROUP_BYTES_MAX"),
             new Limit("Message ID length", Unit.BYTES, "broker.leader.publish.MessageValidator#MESSAGE_ID_BYTES_MAX"),
-            new Limit("Delay of a delayed message", Unit.TIME, "broker.leader.timer.DelayedMessagePolicy#MAX"),
+            new Limit("Delay of a delayed message", Unit.TIME, "broker.leader.timer.DelayedMessageAdmission#MAX"),
             new Limit(
                     "Waiting delayed and half messages per broker group",
                     Unit.COUNT,
-                    "broker.leader.timer.DelayedMessagePolicy#MESSAGES_MAX"),
+                    "broker.leader.timer.DelayedMessageAdmission#MESSAGES_MAX"),
             new Limit(
                     "Total size of waiting delayed and half messages per broker group",
                     Unit.BYTES,
-                    "broker.leader.timer.DelayedMessagePolicy#BYTES_MAX"),
+                    "broker.leader.timer.DelayedMessageAdmission#BYTES_MAX"),
             new Limit("Size of an atomic send", Unit.BYTES, "broker.leader.publish.AtomicSendPublisher#BYTES_MAX"),
             new Limit("Topics in an atomic send", Unit.COUNT, "broker.leader.publish.AtomicSendPublisher#TOPICS_MAX"),
             new Limit("Characters in a topic name", Unit.COUNT, "wire.name.ResourceNames#TOPIC_CHARS_MAX"),
@@ -82,11 +82,11 @@ final class LimitsTable {
             new Limit(
                     "Messages per receive, RocketMQ gRPC clients",
                     Unit.COUNT,
-                    "broker.protocol.rocketmq.ConsumerFieldCodec#BATCH_MAX"),
+                    "broker.protocol.rocketmq.ReceiveAndPullFieldCodec#BATCH_MAX"),
             new Limit(
                     "Messages per receive, push consumer of the RocketMQ Java gRPC client",
                     Unit.COUNT,
-                    "wire.protocol.LargeReceivePolicy#MESSAGES_MAX"),
+                    "wire.protocol.PushBatchSizePolicy#MESSAGES_MAX"),
             new Limit("Messages per receive, Argosy Java client", Unit.COUNT, "broker.api.ReadLimits#MESSAGES_MAX"),
             new Limit(
                     "In-flight messages per consumer group and topic",
@@ -105,7 +105,7 @@ final class LimitsTable {
             new Limit(
                     "Time for which an Argosy push consumer renews a lease",
                     Unit.TIME,
-                    "wire.protocol.LeaseRenewal#TOTAL_MAX"),
+                    "wire.protocol.LeaseRenewalTerms#TOTAL_MAX"),
             new Limit("Topics per consumer", Unit.COUNT, "server.session.ClientSettingsNegotiator#SUBSCRIPTIONS_MAX"),
             new Limit(
                     "Characters in all filters of a consumer",

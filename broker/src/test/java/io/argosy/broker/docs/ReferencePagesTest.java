@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.metrics.AlertRules;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.server.config.ConfigReference;
-import io.argosy.server.ops.MetricList;
+import io.argosy.server.config.ConfigDocsGenerator;
+import io.argosy.server.ops.MetricCatalog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ final class ReferencePagesTest {
         assertCurrent(
                 "metrics",
                 table(
-                        MetricList.all().stream()
+                        MetricCatalog.all().stream()
                                 .map(metric -> row(
                                         "`" + metric.name() + "`",
                                         metric.kind().name().toLowerCase(Locale.ROOT),
@@ -100,7 +100,7 @@ final class ReferencePagesTest {
 
     private static void assertCurrent(String name, String table) throws IOException {
         Path page = Path.of("../docs/reference", name + ".md");
-        String expected = ConfigReference.withSection(Files.readString(page), name, table);
+        String expected = ConfigDocsGenerator.withSection(Files.readString(page), name, table);
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(page, expected);
         }

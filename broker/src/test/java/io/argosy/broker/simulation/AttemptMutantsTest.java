@@ -79,14 +79,14 @@ class AttemptMutantsTest {
                         "leader.consume.ExpiringTest.lettersThemselvesAreDeleted"),
                 new Mutant(
                         "there is one attempt more than allowed",
-                        "leader/leases/ConsumerGroupPolicies.java",
+                        "leader/leases/DeliverySettingsResolver.java",
                         ">= applied.settings(group)",
                         "> applied.settings(group)",
                         "leader.consume.DeadLettersTest.theEndOfTheLastTimeOutIsTheEndToo"),
                 new Mutant(
                         "a consumer goes on holding what it refused",
                         "leader/leases/LeaseTable.java",
-                        "refused ? \"\" : clientId",
+                        "rejected ? \"\" : clientId",
                         "clientId",
                         "leader.consume.LostResponsesTest.whatAConsumerHasRefusedIsNotToBlameForItsEnd"),
                 new Mutant(
@@ -121,7 +121,7 @@ class AttemptMutantsTest {
                         "leader.consume.SeekTest.whatIsToComeAgainIsAcknowledgedByNoOldHandle"),
                 new Mutant(
                         "a message is given out while somebody has one before it",
-                        "leader/leases/MessageGroupScheduler.java",
+                        "leader/leases/FifoDeliveryScheduler.java",
                         "return group.out == 0 && ",
                         "return ",
                         "leader.consume.MessageOrderTest.aMessageThatFailsHoldsUpItsGroupAlone"),

@@ -13,19 +13,19 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.command.ExpirePendingOutcomes;
-import io.argosy.broker.state.command.ExtendTopicToGroup;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
-import io.argosy.broker.state.command.StorePending;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
@@ -139,10 +139,10 @@ final class BrokerWorkload implements Workload {
                     OptionalInt.of(queues),
                     OptionalInt.empty(),
                     changedMillis(operation));
-            List<ExtendTopicToGroup.Subscriber> readers = List.of(
-                    new ExtendTopicToGroup.Subscriber("g0", false, List.of()),
-                    new ExtendTopicToGroup.Subscriber("g1", true, List.of()));
-            return new ExtendTopicToGroup(operation, name, settings, readers).encode();
+            List<ExtendTopicToBrokerGroup.Subscriber> readers = List.of(
+                    new ExtendTopicToBrokerGroup.Subscriber("g0", false, List.of()),
+                    new ExtendTopicToBrokerGroup.Subscriber("g1", true, List.of()));
+            return new ExtendTopicToBrokerGroup(operation, name, settings, readers).encode();
         }
         if (dice < 8) {
             return new DeleteTopic(operation, "topic" + random.nextInt(TOPICS), random.nextInt(DAY_ENDS)).encode();
@@ -238,7 +238,7 @@ final class BrokerWorkload implements Workload {
         UndoWindow.Action step = steps.get(random.nextInt(steps.size()));
         long untilMillis = 1L + random.nextInt(DAY_ENDS - 1);
         return random.nextInt(3) > 0
-                ? ResolveDeletion.ofTopic(
+                ? RestoreOrPurgeDeleted.ofTopic(
                                 operation,
                                 1 + random.nextInt(10),
                                 step,
@@ -246,7 +246,7 @@ final class BrokerWorkload implements Workload {
                                 changedMillis(operation),
                                 "topic" + random.nextInt(TOPICS))
                         .encode()
-                : ResolveDeletion.ofGroup(
+                : RestoreOrPurgeDeleted.ofGroup(
                                 operation, 1 + random.nextInt(6), step, untilMillis, operation, "g" + random.nextInt(3))
                         .encode();
     }
@@ -367,7 +367,8 @@ final class BrokerWorkload implements Workload {
             numbers.add(known.get(random.nextInt(known.size())));
         }
         return switch (random.nextInt(8)) {
-            case 0, 1, 2 -> new StorePending(operation, untils(operation, count, random), batch.build(), "").encode();
+            case 0, 1, 2 ->
+                new StorePendingMessages(operation, untils(operation, count, random), batch.build(), "").encode();
             case 3, 4 ->
                 new ConditionalEnqueue(operation, new ConditionalEnqueue.PendingDue(numbers), batch.build()).encode();
             case 5 -> new ExpirePendingOutcomes(operation, numbers).encode();
@@ -390,15 +391,15 @@ final class BrokerWorkload implements Workload {
     }
 
     /** Half messages, delayed ones that are due at about the same time, or anything. */
-    private static List<EnqueueCondition> untils(long operation, int count, SplittableRandom random) {
+    private static List<PendingReleaseCondition> untils(long operation, int count, SplittableRandom random) {
         int kind = random.nextInt(3);
-        List<EnqueueCondition> untils = new ArrayList<>();
+        List<PendingReleaseCondition> untils = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             boolean half = kind == 0 || (kind == 2 && random.nextBoolean());
             untils.add(
                     half
-                            ? new EnqueueCondition.Commit()
-                            : new EnqueueCondition.Time(operation + random.nextInt(kind == 1 ? 5 : 5000)));
+                            ? new PendingReleaseCondition.Commit()
+                            : new PendingReleaseCondition.Time(operation + random.nextInt(kind == 1 ? 5 : 5000)));
         }
         return untils;
     }
@@ -412,8 +413,8 @@ final class BrokerWorkload implements Workload {
         byte[] sent = CompactBatches.waiting(10 + random.nextInt(3), random.nextInt(3), 1 + operation / 50, times);
         CompactBatch batch = CompactBatch.of(CompactBatches.command(sent, operation, 1 + random.nextInt(10)));
         return random.nextBoolean()
-                ? new StorePendingCompact(operation, "user", "topic", batch).encode()
-                : new EnqueuePendingCompact(operation, ticket, batch).encode();
+                ? new StorePendingBatch(operation, "user", "topic", batch).encode()
+                : new ReleasePendingBatch(operation, ticket, batch).encode();
     }
 
     /** Few producers and numbers that hardly rise: some batches come again, some come late. */

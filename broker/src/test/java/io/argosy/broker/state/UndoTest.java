@@ -10,37 +10,37 @@ import io.argosy.broker.leader.retention.DeletedResourcePurger;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
-import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
-import io.argosy.broker.state.command.StorePending;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.SetBrokerGroupStage;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.command.UndoWindow.Action;
 import io.argosy.broker.state.command.UndoWindow.Result;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.group.ConsumeCommand;
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.DeleteConsumerGroup;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
-import io.argosy.broker.state.settings.SettingsSyncView;
+import io.argosy.broker.state.settings.SettingsSynchronizer;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.broker.state.topic.TopicCatalog.Change;
@@ -103,7 +103,7 @@ final class UndoTest {
 
     private void change(String group, int topicId, ProgressChange... changes) {
         GroupQueueKey queue = new GroupQueueKey(group, topicId, 0);
-        leader.commit(new ConsumeCommand(
+        leader.commit(new UpdateConsumerProgress(
                 NOW,
                 List.of(group),
                 Stream.of(changes).map(change -> new QueueChange(queue, change)).toList()));
@@ -128,11 +128,11 @@ final class UndoTest {
     }
 
     private Result topic(int id, Action step, String name) {
-        return leader.commit(ResolveDeletion.ofTopic(NOW, id, step, UNTIL, NOW, name), Result.class);
+        return leader.commit(RestoreOrPurgeDeleted.ofTopic(NOW, id, step, UNTIL, NOW, name), Result.class);
     }
 
     private Result group(int id, Action step, String name) {
-        return leader.commit(ResolveDeletion.ofGroup(NOW, id, step, UNTIL, 90, name), Result.class);
+        return leader.commit(RestoreOrPurgeDeleted.ofGroup(NOW, id, step, UNTIL, 90, name), Result.class);
     }
 
     private int rows(Family... families) {
@@ -143,8 +143,9 @@ final class UndoTest {
         return keys.size();
     }
 
-    private List<Long> hold(int count, EnqueueCondition until) {
-        long index = leader.commit(new StorePending(NOW, Collections.nCopies(count, until), batch(ORDERS, count), ""));
+    private List<Long> hold(int count, PendingReleaseCondition until) {
+        long index = leader.commit(
+                new StorePendingMessages(NOW, Collections.nCopies(count, until), batch(ORDERS, count), ""));
         return IntStream.range(0, count)
                 .mapToObj(i -> PendingMessage.ticket(index, i))
                 .toList();
@@ -162,8 +163,8 @@ final class UndoTest {
         }
         read("billing", 50_000);
         read("shipping", 40_000);
-        List<Long> delayed = hold(50, new EnqueueCondition.Time(NOW));
-        List<Long> open = hold(5, new EnqueueCondition.Commit());
+        List<Long> delayed = hold(50, new PendingReleaseCondition.Time(NOW));
+        List<Long> open = hold(5, new PendingReleaseCondition.Commit());
 
         delete("orders");
         restart();
@@ -195,10 +196,10 @@ final class UndoTest {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         CompactBatch batch =
                 CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), NOW, ORDERS));
-        long first = PendingMessage.ticket(leader.commit(new StorePendingCompact(NOW, "", "orders", batch)), 0);
+        long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "orders", batch)), 0);
 
         delete("orders");
-        leader.commit(new EnqueuePendingCompact(NOW, first, batch));
+        leader.commit(new ReleasePendingBatch(NOW, first, batch));
         topic(ORDERS, Action.BACK, "orders");
 
         assertThat(leader.messages(ORDERS, 0)).hasSize(3);
@@ -437,8 +438,8 @@ final class UndoTest {
     @Test
     void nothingComesBackInABrokerGroupThatIsGone() {
         delete("orders");
-        long index = leader.commit(new ConfigureBrokerGroup(NOW, BrokerGroupStage.LEAVING, 0));
-        leader.commit(new ConfigureBrokerGroup(NOW, BrokerGroupStage.GONE, index));
+        long index = leader.commit(new SetBrokerGroupStage(NOW, BrokerGroupStage.LEAVING, 0));
+        leader.commit(new SetBrokerGroupStage(NOW, BrokerGroupStage.GONE, index));
 
         assertThat(topic(ORDERS, Action.BACK, "orders")).isEqualTo(Result.MISSING);
     }
@@ -569,12 +570,12 @@ final class UndoTest {
         LeaderUnderTest other = new LeaderUnderTest(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, DAYS));
         keepFor(Duration.ofHours(1), 0);
-        ByteBuffer copy = new SettingsSyncView(leader.topics, leader.progress)
+        ByteBuffer copy = new SettingsSynchronizer(leader.topics, leader.progress)
                 .page("")
                 .copies()
                 .get(0)
                 .encode();
-        SettingsSyncView theirs = new SettingsSyncView(other.topics, other.progress);
+        SettingsSynchronizer theirs = new SettingsSynchronizer(other.topics, other.progress);
 
         other.commit(theirs.toLocalCommand(copy, NOW + 300 * MINUTE).orElseThrow());
 
@@ -592,7 +593,7 @@ final class UndoTest {
         other.commit(new DeleteTopic(NOW, "orders", UNTIL));
 
         topic(ORDERS, Action.REPLACE, "orders");
-        other.commit(ResolveDeletion.ofTopic(NOW + 5, ORDERS, Action.REPLACE, UNTIL, NOW, "orders"));
+        other.commit(RestoreOrPurgeDeleted.ofTopic(NOW + 5, ORDERS, Action.REPLACE, UNTIL, NOW, "orders"));
 
         TopicSettings longer = leader.topics.topic("orders").orElseThrow().shared();
         TopicSettings shorter = other.topics.topic("orders").orElseThrow().shared();
@@ -603,13 +604,13 @@ final class UndoTest {
     void commandsComeBackFromTheirBytesAndThoseForGoodAreOfTheFirstLayout() {
         DeleteTopic topic = new DeleteTopic(3, "Grüße", UNTIL);
         DeleteConsumerGroup group = new DeleteConsumerGroup(3, "Grüße", 7, UNTIL);
-        ResolveDeletion topicBack = ResolveDeletion.ofTopic(3, 4, Action.REPLACE, UNTIL, 7, "Grüße");
-        ResolveDeletion groupBack = ResolveDeletion.ofGroup(3, 4, Action.REPLACE, UNTIL, 7, "Grüße");
+        RestoreOrPurgeDeleted topicBack = RestoreOrPurgeDeleted.ofTopic(3, 4, Action.REPLACE, UNTIL, 7, "Grüße");
+        RestoreOrPurgeDeleted groupBack = RestoreOrPurgeDeleted.ofGroup(3, 4, Action.REPLACE, UNTIL, 7, "Grüße");
 
         assertThat(DeleteTopic.decode(topic.encode())).isEqualTo(topic);
         assertThat(DeleteConsumerGroup.decode(group.encode())).isEqualTo(group);
-        assertThat(ResolveDeletion.decode(topicBack.encode())).isEqualTo(topicBack);
-        assertThat(ResolveDeletion.decode(groupBack.encode())).isEqualTo(groupBack);
+        assertThat(RestoreOrPurgeDeleted.decode(topicBack.encode())).isEqualTo(topicBack);
+        assertThat(RestoreOrPurgeDeleted.decode(groupBack.encode())).isEqualTo(groupBack);
         assertThat(Command.versionOf(new DeleteTopic(3, "t").encode())).isOne();
         assertThat(Command.versionOf(new DeleteConsumerGroup(3, "g", 7, 0).encode()))
                 .isOne();

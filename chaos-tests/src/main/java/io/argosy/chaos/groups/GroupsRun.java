@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.argosy.chaos.NodeJsClientScripts;
+import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.ProcessCluster.ScriptResult;
-import io.argosy.chaos.RunDirectories;
+import io.argosy.chaos.RunDirectoryCleaner;
 import io.argosy.chaos.TestClusterOptions;
 import io.argosy.chaos.groups.BrokerGroupHistoryChecker.ConsumerType;
 import io.argosy.client.ArgosyClient;
@@ -105,8 +105,8 @@ public final class GroupsRun implements Callable<Integer> {
         try (ProcessCluster first = own.cluster(1, environment);
                 ProcessCluster second = first.additionalGroup(NAMES.get(1))) {
             Path folder = Files.createDirectories(first.folder().toAbsolutePath());
-            RunDirectories.delete(folder.resolve("report.html"));
-            RunDirectories.delete(folder.resolve("result.json"));
+            RunDirectoryCleaner.delete(folder.resolve("report.html"));
+            RunDirectoryCleaner.delete(folder.resolve("result.json"));
             out.printf(
                     Locale.ROOT,
                     "S15, two broker groups: one is killed whole, one is drained and removed%nseed %d, %d messages/s of each client%n",
@@ -134,7 +134,7 @@ public final class GroupsRun implements Callable<Integer> {
             if (readers.contains(ConsumerType.CLASSIC)) {
                 load.startRemoting(own.home());
             }
-            if (NodeJsClientScripts.canRun(own.home())) {
+            if (NodeJsScriptRunner.canRun(own.home())) {
                 load.node(own.home());
             } else {
                 print("SKIPPED: the Node.js client, which needs node, npm and the source tree");

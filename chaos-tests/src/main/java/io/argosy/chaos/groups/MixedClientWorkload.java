@@ -2,9 +2,9 @@ package io.argosy.chaos.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.chaos.NodeJsClientScripts;
+import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
-import io.argosy.chaos.RocketMqGrpcClients;
+import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.groups.BrokerGroupHistoryChecker.ConsumerType;
 import io.argosy.chaos.load.ClientStartupRetrier;
 import io.argosy.client.ArgosyClient;
@@ -102,14 +102,14 @@ final class MixedClientWorkload implements AutoCloseable {
     }
 
     void official() throws ClientException {
-        RocketMqGrpcClients client = new RocketMqGrpcClients(endpoints, false);
+        RocketMqClientFactory client = new RocketMqClientFactory(endpoints, false);
         official.add(ClientStartupRetrier.retry(() -> client.pushConsumer("official", TOPIC, message -> {
             checker.read(ConsumerType.OFFICIAL, UTF_8.decode(message.getBody()).toString());
             return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
         })));
         var producer = ClientStartupRetrier.retry(() -> client.producer(TOPIC));
         official.add(producer);
-        send("java", body -> producer.sendAsync(RocketMqGrpcClients.message(TOPIC, body)));
+        send("java", body -> producer.sendAsync(RocketMqClientFactory.message(TOPIC, body)));
     }
 
     private void send(String name, Function<String, CompletableFuture<?>> send) {
@@ -140,7 +140,7 @@ final class MixedClientWorkload implements AutoCloseable {
     void node(Path home) throws IOException {
         node = Optional.of(start(
                 "node",
-                NodeJsClientScripts.install(home).command(folder, "send.js", endpoints, TOPIC, "" + pauseMillis)));
+                NodeJsScriptRunner.install(home).command(folder, "send.js", endpoints, TOPIC, "" + pauseMillis)));
     }
 
     /**

@@ -127,8 +127,8 @@ public final class ClusterLinkProxies implements AutoCloseable {
     /**
      * Sets whether client connections to a replica are rejected. Returns the number rejected since the previous call.
      */
-    public long refuseClients(int replica, boolean on) {
-        return Optional.ofNullable(clients.get(replica)).orElseThrow().refuse(on);
+    public long rejectClients(int replica, boolean on) {
+        return Optional.ofNullable(clients.get(replica)).orElseThrow().reject(on);
     }
 
     /** Resets all client connections and returns their number. */

@@ -110,7 +110,7 @@ public final class FaultProxy implements AutoCloseable {
     private final Direction back = new Direction();
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private volatile boolean refusing;
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong rejected = new AtomicLong();
 
     /** Starts a proxy on a free loopback port that forwards to {@code targetPort} on loopback. */
     public FaultProxy(int targetPort) {
@@ -144,9 +144,9 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     /** Sets whether new connections are closed immediately. Returns the number rejected since the previous call. */
-    public long refuse(boolean on) {
+    public long reject(boolean on) {
         refusing = on;
-        return refused.getAndSet(0);
+        return rejected.getAndSet(0);
     }
 
     /** Resets all connections and returns their number. */
@@ -170,14 +170,14 @@ public final class FaultProxy implements AutoCloseable {
             try {
                 Socket near = server.accept();
                 if (refusing) {
-                    refused.incrementAndGet();
+                    rejected.incrementAndGet();
                     near.close();
                     continue;
                 }
                 Socket far = new Socket();
                 try {
                     far.connect(target);
-                } catch (IOException refused) {
+                } catch (IOException rejected) {
                     near.close();
                     continue;
                 }

@@ -1,7 +1,7 @@
 package io.argosy.chaos.load;
 
 import io.argosy.chaos.PollingWaiter;
-import io.argosy.chaos.RocketMqGrpcClients;
+import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.history.ChaosConsumerGroup;
 import io.argosy.chaos.history.ChaosMessageKind;
 import io.argosy.chaos.history.HistoryEvent;
@@ -95,7 +95,7 @@ public final class LoadMain implements Callable<Integer> {
             LongConsumer committing = id -> log.add(HistoryEvent.committing(id, System.nanoTime()));
             Set<ChaosConsumerGroup> joined = EnumSet.copyOf(groups);
             if (official) {
-                RocketMqGrpcClients client = new RocketMqGrpcClients(endpoints, true);
+                RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);
                 try (RocketMqChaosConsumers consumers = new RocketMqChaosConsumers(client, recorder, joined)) {
                     return send(new RocketMqChaosProducer(client, committing), log);
                 }

@@ -1,7 +1,7 @@
 package io.argosy.chaos.load;
 
 import io.argosy.chaos.PollingWaiter;
-import io.argosy.chaos.RocketMqGrpcClients;
+import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.history.ChaosConsumerGroup;
 import java.io.Closeable;
 import java.io.IOException;
@@ -40,7 +40,7 @@ final class RocketMqChaosConsumers implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile boolean closed;
 
-    RocketMqChaosConsumers(RocketMqGrpcClients client, DeliveryEventRecorder recorder, Set<ChaosConsumerGroup> groups)
+    RocketMqChaosConsumers(RocketMqClientFactory client, DeliveryEventRecorder recorder, Set<ChaosConsumerGroup> groups)
             throws ClientException {
         this.recorder = recorder;
         for (ChaosConsumerGroup group : groups) {
@@ -67,7 +67,7 @@ final class RocketMqChaosConsumers implements AutoCloseable {
      */
     static void push(String endpoints, ChaosConsumerGroup group, Predicate<byte[]> work) throws ClientException {
         MessageListener listener = view -> work.test(body(view)) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
-        RocketMqGrpcClients client = new RocketMqGrpcClients(endpoints, true);
+        RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);
         var unused = ClientStartupRetrier.retry(
                 () -> client.pushConsumer(group.title(), group.topic().title(), listener));
     }

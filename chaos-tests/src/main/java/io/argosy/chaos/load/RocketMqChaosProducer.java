@@ -5,7 +5,7 @@ import static io.argosy.chaos.history.ChaosMessageKind.LATER;
 import static io.argosy.chaos.history.ChaosMessageKind.PLAIN;
 import static io.argosy.chaos.history.ChaosMessageKind.SEQUENCE;
 
-import io.argosy.chaos.RocketMqGrpcClients;
+import io.argosy.chaos.RocketMqClientFactory;
 import io.argosy.chaos.history.ChaosMessageKind;
 import io.argosy.chaos.history.ChaosTopic;
 import io.argosy.chaos.history.TestMessageBody;
@@ -38,7 +38,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
     private final ExecutorService blocking = Executors.newFixedThreadPool(THREADS);
 
     /** @param committing called with the message ID before a transaction is committed in response to a status check */
-    RocketMqChaosProducer(RocketMqGrpcClients client, LongConsumer committing) throws ClientException {
+    RocketMqChaosProducer(RocketMqClientFactory client, LongConsumer committing) throws ClientException {
         TransactionChecker checker = view -> {
             long id = TestMessageBody.id(RocketMqChaosConsumers.body(view)).orElseThrow();
             if (!TestMessageBody.commits(id)) {
@@ -61,17 +61,17 @@ final class RocketMqChaosProducer implements ChaosProducer {
 
     @Override
     public CompletableFuture<StoredLocation> toQueue(int queue, byte[] body) {
-        return send(RocketMqGrpcClients.message(ChaosTopic.MAIN.title(), body));
+        return send(RocketMqClientFactory.message(ChaosTopic.MAIN.title(), body));
     }
 
     @Override
     public CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body) {
-        return send(RocketMqGrpcClients.message(ChaosTopic.SEQUENCES.title(), messageGroup, body));
+        return send(RocketMqClientFactory.message(ChaosTopic.SEQUENCES.title(), messageGroup, body));
     }
 
     @Override
     public CompletableFuture<StoredLocation> toFail(byte[] body) {
-        return send(RocketMqGrpcClients.message(ChaosTopic.FAILING.title(), body));
+        return send(RocketMqClientFactory.message(ChaosTopic.FAILING.title(), body));
     }
 
     private <T> CompletableFuture<T> blocking(Callable<T> call) {
@@ -89,7 +89,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
     @Override
     public CompletableFuture<DelayedMessage> later(Instant due, byte[] body) {
         String topic = ChaosTopic.MAIN.title();
-        return producer.sendAsync(RocketMqGrpcClients.message(topic, body, due))
+        return producer.sendAsync(RocketMqClientFactory.message(topic, body, due))
                 .thenApply(receipt -> () -> blocking(() -> {
                     producer.recallMessage(topic, receipt.getRecallHandle());
                     return true;
@@ -100,7 +100,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
     public CompletableFuture<OpenTransaction> half(byte[] body) {
         return blocking(() -> {
             Transaction transaction = producer.beginTransaction();
-            producer.send(RocketMqGrpcClients.message(ChaosTopic.MAIN.title(), body), transaction);
+            producer.send(RocketMqClientFactory.message(ChaosTopic.MAIN.title(), body), transaction);
             return commit -> blocking(() -> {
                 if (commit) {
                     transaction.commit();

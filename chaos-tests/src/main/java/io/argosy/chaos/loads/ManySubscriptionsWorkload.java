@@ -35,7 +35,7 @@ final class ManySubscriptionsWorkload implements StressWorkload {
         try {
             RawTelemetrySession greedy = new RawTelemetrySession(address, "greedy", settings(0, REFUSED));
             clients.add(greedy);
-            Code refusal = greedy.answer().getStatus().getCode();
+            Code rejection = greedy.answer().getStatus().getCode();
             int known = 0;
             for (int i = 1; i <= SUBSCRIPTIONS / PER_CLIENT; i++) {
                 RawTelemetrySession client = new RawTelemetrySession(address, "client-" + i, settings(i, PER_CLIENT));
@@ -52,7 +52,7 @@ final class ManySubscriptionsWorkload implements StressWorkload {
                     "%d subscriptions; %d of one client: %s; the leader worked %.1f s of %d",
                     known,
                     REFUSED,
-                    refusal,
+                    rejection,
                     ReplicaProcessMonitor.cpuSeconds(cluster, leader) - before,
                     SECONDS);
         } finally {

@@ -16,7 +16,7 @@ enum StressWorkloadType {
             case redrive -> new DeadLetterRedriveWorkload();
             case orphans -> new OrphanedTransactionsWorkload();
             case ordered -> new BlockedMessageGroupWorkload();
-            case filters -> new MixedFiltersWorkload();
+            case filters -> new FilterConflictWorkload();
             case questions -> new TransactionChecksWorkload();
             case timers -> new DelayedMessageSearchWorkload();
             case subscriptions -> new ManySubscriptionsWorkload();

@@ -1,6 +1,6 @@
 package io.argosy.chaos.run;
 
-import io.argosy.chaos.NodeJsClientScripts;
+import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.history.ChaosConsumerGroup;
 import io.argosy.chaos.history.ChaosMessageKind;
 import io.argosy.chaos.history.ChaosTopic;
@@ -50,7 +50,7 @@ final class ChaosClientProcesses implements AutoCloseable {
             Set<ChaosConsumerGroup> groups,
             int own,
             boolean official,
-            Optional<NodeJsClientScripts> node,
+            Optional<NodeJsScriptRunner> node,
             int messageGroups,
             boolean patient) {}
 
@@ -166,7 +166,7 @@ final class ChaosClientProcesses implements AutoCloseable {
         return start(new ProcessBuilder(command), library, number);
     }
 
-    private Process startNode(NodeJsClientScripts scripts, int number) {
+    private Process startNode(NodeJsScriptRunner scripts, int number) {
         Path facts = file(number, ".facts");
         String numbers = String.format(
                 Locale.ROOT,

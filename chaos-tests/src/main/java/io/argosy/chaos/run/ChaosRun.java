@@ -1,10 +1,10 @@
 package io.argosy.chaos.run;
 
 import io.argosy.chaos.ProcessCluster;
-import io.argosy.chaos.RunDirectories;
+import io.argosy.chaos.RunDirectoryCleaner;
 import io.argosy.chaos.TestClusterOptions;
 import io.argosy.chaos.history.AnomalyCollector;
-import io.argosy.chaos.history.MessageEventExtractor;
+import io.argosy.chaos.history.FailureTraceExtractor;
 import io.argosy.chaos.link.ClusterLinkProxies;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -92,7 +92,7 @@ public final class ChaosRun implements Callable<Integer> {
             Path folder = Files.createDirectories(cluster.folder().toAbsolutePath());
             deleteTraces(folder);
             for (String earlier : List.of("report.html", "result.json", "planted")) {
-                RunDirectories.delete(folder.resolve(earlier));
+                RunDirectoryCleaner.delete(folder.resolve(earlier));
             }
             Map<String, String> environment = scenario.environment();
             if (fault.isPresent()) {
@@ -139,7 +139,7 @@ public final class ChaosRun implements Callable<Integer> {
                 .collect(Collectors.toSet());
         Map<Long, List<String>> evidence = ids.isEmpty()
                 ? Map.of()
-                : MessageEventExtractor.of(
+                : FailureTraceExtractor.of(
                         ids, observer.files(), observer.history().baseNanos());
         new ChaosTextReport(out).print(outcome, evidence);
         Path page = folder.resolve("report.html");

@@ -1,10 +1,10 @@
 package io.argosy.chaos.run;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.chaos.LogComparison;
-import io.argosy.chaos.NodeJsClientScripts;
+import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.ReplicaLogComparer;
 import io.argosy.chaos.history.ChaosConsumerGroup;
 import io.argosy.chaos.history.ChaosHistoryChecker;
 import io.argosy.chaos.history.ChaosMessageKind;
@@ -106,9 +106,9 @@ final class ChaosRunExecutor {
     ChaosRunResult run() {
         createTopics();
         Set<ChaosConsumerGroup> groups = EnumSet.copyOf(scenario.groups());
-        Optional<NodeJsClientScripts> node = Optional.empty();
-        if (groups.contains(ChaosConsumerGroup.NODE_ORDERED) && NodeJsClientScripts.canRun(options.home)) {
-            node = Optional.of(NodeJsClientScripts.install(options.home));
+        Optional<NodeJsScriptRunner> node = Optional.empty();
+        if (groups.contains(ChaosConsumerGroup.NODE_ORDERED) && NodeJsScriptRunner.canRun(options.home)) {
+            node = Optional.of(NodeJsScriptRunner.install(options.home));
         } else if (groups.removeAll(Set.of(ChaosConsumerGroup.NODE_ORDERED, ChaosConsumerGroup.NODE_SIMPLE))) {
             out.println("without the official client for Node.js: it needs Node.js, npm and the source tree");
         }
@@ -168,8 +168,8 @@ final class ChaosRunExecutor {
         long ranSeconds = history.millis(System.nanoTime()) / 1000;
         long committed = awaitCommitted();
         cluster.stop();
-        String logs =
-                wrong.map(problem -> problem + "; ").orElse("") + LogComparison.of(cluster, members.get(), committed);
+        String logs = wrong.map(problem -> problem + "; ").orElse("")
+                + ReplicaLogComparer.of(cluster, members.get(), committed);
         return new ChaosRunResult(
                 scenario,
                 options.seed,
@@ -177,7 +177,7 @@ final class ChaosRunExecutor {
                 List.copyOf(struck),
                 history.finish(groups, brokenOff.isEmpty()),
                 history.anomalies(),
-                logs.startsWith(LogComparison.EQUAL),
+                logs.startsWith(ReplicaLogComparer.EQUAL),
                 logs,
                 brokenOff,
                 work.official());

@@ -1,7 +1,7 @@
 package io.argosy.chaos.run;
 
 import io.argosy.chaos.PollingWaiter;
-import io.argosy.chaos.RunDirectories;
+import io.argosy.chaos.RunDirectoryCleaner;
 import io.argosy.chaos.faulty.FaultControlFile;
 import io.argosy.chaos.link.FaultProxy.Direction;
 import io.argosy.chaos.run.ChaosFault.Kind;
@@ -80,7 +80,7 @@ final class CompoundFaults {
                 context.cluster().script("kill", "all");
                 starts.forEach(CompletableFuture::join);
                 for (int replica : lost) {
-                    RunDirectories.delete(
+                    RunDirectoryCleaner.delete(
                             context.cluster().replicaFolder(replica).resolveSibling("broker-" + replica + ".empty"));
                     move(context.cluster().replicaFolder(replica), "", ".empty");
                     move(context.cluster().replicaFolder(replica), ".aside", "");

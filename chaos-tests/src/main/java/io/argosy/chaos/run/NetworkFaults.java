@@ -62,10 +62,10 @@ final class NetworkFaults {
     static final ChaosFault REFUSE_CLIENTS =
             new ChaosFault("clients lose the leader and cannot connect to it again", NETWORK, context -> {
                 int leader = context.leader();
-                long ignored = context.links().refuseClients(leader, true);
+                long ignored = context.links().rejectClients(leader, true);
                 context.links().resetClients();
                 context.sustainFault();
-                if (context.links().refuseClients(leader, false) == 0) {
+                if (context.links().rejectClients(leader, false) == 0) {
                     throw new IneffectiveFaultException("no client tried");
                 }
             });

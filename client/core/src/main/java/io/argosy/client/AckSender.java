@@ -1,12 +1,12 @@
 package io.argosy.client;
 
-import io.argosy.client.ConsumerCalls.MessageHandle;
-import io.argosy.client.ConsumerCalls.TopicLocation;
 import io.argosy.client.LeaseRenewer.Lease;
+import io.argosy.client.ReceiveAndAckRpcs.MessageHandle;
+import io.argosy.client.ReceiveAndAckRpcs.TopicLocation;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.proto.v2.Code;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ final class AckSender {
     }
 
     private final ClusterLink link;
-    private final ConsumerCalls calls;
+    private final ReceiveAndAckRpcs calls;
     private final LeaseRenewer leases;
     private final BooleanSupplier closed;
     private final Map<TopicLocation, AckQueue> lanes = new HashMap<>();
@@ -53,7 +53,7 @@ final class AckSender {
      *
      * @param closed whether the consumer is closed, after which the broker redelivers its messages to other consumers
      */
-    AckSender(ClusterLink link, ConsumerCalls calls, LeaseRenewer leases, BooleanSupplier closed) {
+    AckSender(ClusterLink link, ReceiveAndAckRpcs calls, LeaseRenewer leases, BooleanSupplier closed) {
         this.link = link;
         this.calls = calls;
         this.leases = leases;
@@ -77,7 +77,7 @@ final class AckSender {
     /**
      * Negatively acknowledges a message, so that it is redelivered after the delay.
      *
-     * @param why the failure text for {@link ConsumerCalls#changeInvisible(MessageHandle, Duration, String)}
+     * @param why the failure text for {@link ReceiveAndAckRpcs#changeInvisible(MessageHandle, Duration, String)}
      */
     void nack(Lease lease, Duration delay, String why) {
         callWithRetry(() -> calls.changeInvisible(lease.handle, delay, why), () -> leases.release(lease));
@@ -135,7 +135,7 @@ final class AckSender {
             if (failure == null || isLeaseEnded(failure)) {
                 then.run();
             } else if (closed.getAsBoolean()
-                    || link.nanoTime() - beganNanos > LeaseRenewal.TOTAL_MAX.toNanos()
+                    || link.nanoTime() - beganNanos > LeaseRenewalTerms.TOTAL_MAX.toNanos()
                     || !link.after(pauseMillis, () -> callWithRetry(call, beganNanos, nextMillis, then))) {
                 log.warn("messages will be redelivered: {}", failure.getMessage());
                 then.run();

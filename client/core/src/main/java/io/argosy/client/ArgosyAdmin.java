@@ -27,20 +27,20 @@ public final class ArgosyAdmin {
 
     static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(30);
 
-    private final AdminScope scope;
+    private final AdminBrokerGroupTargets scope;
 
     ArgosyAdmin(AdminCalls calls) {
-        this(new AdminScope(calls, Set.of()));
+        this(new AdminBrokerGroupTargets(calls, Set.of()));
     }
 
-    private ArgosyAdmin(AdminScope scope) {
+    private ArgosyAdmin(AdminBrokerGroupTargets scope) {
         this.scope = scope;
     }
 
     /** Returns an instance that retries each request for this time instead of 30 s. A method sends several requests. */
     public ArgosyAdmin withTimeout(Duration timeout) {
-        return new ArgosyAdmin(
-                new AdminScope(scope.calls().withTimeout(ArgumentChecks.positive(timeout, "timeout")), scope.named()));
+        return new ArgosyAdmin(new AdminBrokerGroupTargets(
+                scope.calls().withTimeout(ArgumentChecks.positive(timeout, "timeout")), scope.named()));
     }
 
     /** Returns an instance limited to these broker groups, to place a topic or to work while another one is down. */
@@ -48,7 +48,7 @@ public final class ArgosyAdmin {
         if (names.length == 0) {
             throw new IllegalArgumentException("name at least one broker group");
         }
-        return new ArgosyAdmin(new AdminScope(scope.calls(), Set.copyOf(List.of(names))));
+        return new ArgosyAdmin(new AdminBrokerGroupTargets(scope.calls(), Set.copyOf(List.of(names))));
     }
 
     // --- topics

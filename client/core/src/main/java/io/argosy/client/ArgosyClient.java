@@ -1,14 +1,14 @@
 package io.argosy.client;
 
 import io.argosy.client.internal.AdminCalls;
-import io.argosy.client.internal.CallbackScope;
+import io.argosy.client.internal.CallbackDeadlockGuard;
 import io.argosy.client.internal.ClientEnvironment;
-import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClientSettings;
 import io.argosy.client.internal.ClientSettings.AccessKey;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.client.internal.HostName;
 import io.argosy.client.internal.HostPort;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.TopicRoute;
 import io.argosy.client.internal.send.Partitioner;
 import io.argosy.wire.access.UserSecretFile;
@@ -182,13 +182,13 @@ public final class ArgosyClient implements AutoCloseable {
     }
 
     /** Returns a new identity. Servers see each producer and consumer as a separate client. */
-    ClientIdentity newIdentity() {
-        return new ClientIdentity(idPrefix + idSequence.incrementAndGet(), settings);
+    RequestHeaderSigner newIdentity() {
+        return new RequestHeaderSigner(idPrefix + idSequence.incrementAndGet(), settings);
     }
 
     /** Like {@link #newIdentity}, for a consumer that processes all messages of a response concurrently. */
-    ClientIdentity newConcurrentIdentity() {
-        return ClientIdentity.concurrent(idPrefix + idSequence.incrementAndGet(), settings);
+    RequestHeaderSigner newConcurrentIdentity() {
+        return RequestHeaderSigner.concurrent(idPrefix + idSequence.incrementAndGet(), settings);
     }
 
     void opened(AutoCloseable user) {
@@ -205,7 +205,7 @@ public final class ArgosyClient implements AutoCloseable {
 
     /** Blocks until the future completes. Must not be called on a network thread, which has to deliver the response. */
     static <T> T await(CompletableFuture<T> future) {
-        CallbackScope.checkMayBlock();
+        CallbackDeadlockGuard.checkMayBlock();
         try {
             return future.get();
         } catch (ExecutionException e) {

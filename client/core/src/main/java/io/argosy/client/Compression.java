@@ -1,6 +1,6 @@
 package io.argosy.client;
 
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 
 /**
  * The codec with which a producer compresses the message bodies of each batch as a whole. Batches are stored and
@@ -9,22 +9,22 @@ import io.argosy.wire.batch.BodyCodec;
  */
 public enum Compression {
     /** No compression, which is the default. */
-    NONE(BodyCodec.NONE),
+    NONE(BodyCompressionCodec.NONE),
     /** LZ4, which uses little CPU. */
-    LZ4(BodyCodec.LZ4),
+    LZ4(BodyCompressionCodec.LZ4),
     /**
      * Zstandard at level 3, which compresses better. Producers and pull consumers need
      * {@code com.github.luben:zstd-jni} on the class path.
      */
-    ZSTD(BodyCodec.ZSTD);
+    ZSTD(BodyCompressionCodec.ZSTD);
 
-    private final BodyCodec codec;
+    private final BodyCompressionCodec codec;
 
-    Compression(BodyCodec codec) {
+    Compression(BodyCompressionCodec codec) {
         this.codec = codec;
     }
 
-    BodyCodec codec() {
+    BodyCompressionCodec codec() {
         return codec;
     }
 }

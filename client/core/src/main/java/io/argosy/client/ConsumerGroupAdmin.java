@@ -1,7 +1,7 @@
 package io.argosy.client;
 
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedGroup;
-import io.argosy.client.internal.admin.SettingsChangeRequests;
+import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ConfigureGroupRequest;
@@ -22,10 +22,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /** Implements the consumer group operations of {@link ArgosyAdmin}. */
-record ConsumerGroupAdmin(AdminScope scope) {
+record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
 
     boolean create(ConfigureGroupRequest request) {
-        AdminScope.Cluster cluster = scope.cluster();
+        AdminBrokerGroupTargets.Cluster cluster = scope.cluster();
         if (!places(cluster.up(), request.getName()).isEmpty()) {
             return false;
         }
@@ -34,25 +34,27 @@ record ConsumerGroupAdmin(AdminScope scope) {
     }
 
     void alter(ConfigureGroupRequest request) {
-        AdminScope.Cluster cluster = scope.cluster();
+        AdminBrokerGroupTargets.Cluster cluster = scope.cluster();
         Map<String, DescribeGroupResponse> places = places(cluster.up(), request.getName());
         if (places.isEmpty()) {
             cluster.requireAll("no other broker group has consumer group " + request.getName());
-            throw AdminScope.noGroup(request.getName());
+            throw AdminBrokerGroupTargets.noGroup(request.getName());
         }
         change(cluster, places, request);
     }
 
     /** Broker groups that are down copy the change when they return. */
     private void change(
-            AdminScope.Cluster cluster, Map<String, DescribeGroupResponse> places, ConfigureGroupRequest request) {
+            AdminBrokerGroupTargets.Cluster cluster,
+            Map<String, DescribeGroupResponse> places,
+            ConfigureGroupRequest request) {
         List<GroupSettingsInfo> answers = configure(cluster.up(), places, request);
-        if (SettingsChangeRequests.ignoredIfAllFail(request, answers)) {
+        if (SettingsRequestBuilder.ignoredIfAllFail(request, answers)) {
             throw new ArgosyException.Refused(
                     "some brokers are too old for ifAllFail and have changed only the other settings: upgrade them",
                     Code.UNSUPPORTED_VALUE);
         }
-        if (SettingsChangeRequests.ignoredAckTimeout(request, answers)) {
+        if (SettingsRequestBuilder.ignoredAckTimeout(request, answers)) {
             throw new ArgosyException.Refused(
                     "some brokers are too old for ackTimeout and have changed only the other settings: upgrade them",
                     Code.UNSUPPORTED_VALUE);
@@ -69,7 +71,7 @@ record ConsumerGroupAdmin(AdminScope scope) {
         places.forEach((where, group) -> own.put(where, group.getSettings().getOwn()));
         long nowMillis = scope.calls().now().toEpochMilli();
         Function<String, ConfigureGroupRequest> request = where ->
-                SettingsChangeRequests.ofGroup(change, Optional.ofNullable(own.get(where)), own.values(), nowMillis);
+                SettingsRequestBuilder.ofGroup(change, Optional.ofNullable(own.get(where)), own.values(), nowMillis);
         String what = "configuring consumer group " + change.getName();
         Map<String, ConfigureGroupResponse> done =
                 new TreeMap<>(scope.askEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
@@ -144,11 +146,11 @@ record ConsumerGroupAdmin(AdminScope scope) {
         List<String> withTopic = List.copyOf(
                 new TopicAdmin(scope).places(brokerGroups, request.getTopic()).keySet());
         if (withTopic.isEmpty()) {
-            throw AdminScope.noTopic(request.getTopic());
+            throw AdminBrokerGroupTargets.noTopic(request.getTopic());
         }
         Map<String, DescribeGroupResponse> knowing = places(brokerGroups, request.getGroup());
         if (knowing.isEmpty()) {
-            throw AdminScope.noGroup(request.getGroup());
+            throw AdminBrokerGroupTargets.noGroup(request.getGroup());
         }
         // Create the consumer group in the broker groups that lack it. Otherwise the offset reset would not apply to
         // them, and consumers would read their queues from the beginning.

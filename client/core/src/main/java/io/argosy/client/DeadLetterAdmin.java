@@ -2,7 +2,7 @@ package io.argosy.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
-import io.argosy.client.internal.admin.DeadLetterCursor;
+import io.argosy.client.internal.admin.RedriveOrderIterator;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.DeadLetter;
 import io.argosy.proto.v1.FindMessagesRequest;
@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Reads and redrives the dead-letter messages of one consumer group that match a filter. */
-record DeadLetterAdmin(AdminScope scope, String group, Filter filter) {
+record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filter) {
 
     private record Place(int queueId, long offset) {}
 
@@ -110,8 +110,8 @@ record DeadLetterAdmin(AdminScope scope, String group, Filter filter) {
         List<String> brokerGroups = scope.brokerGroups();
         long moved = 0;
         for (String brokerGroup : brokerGroups) {
-            DeadLetterCursor left = new DeadLetterCursor(
-                    (queueId, from) -> page(brokerGroup, queueId, from), DeadLetterCursor.IN_ORDER_MAX);
+            RedriveOrderIterator left = new RedriveOrderIterator(
+                    (queueId, from) -> page(brokerGroup, queueId, from), RedriveOrderIterator.IN_ORDER_MAX);
             for (List<DeadLetter> next = left.next(); !next.isEmpty(); next = left.next()) {
                 moved += scope.at(brokerGroup, "redriving dead letters of " + group)
                         .redrive(template, onlyToGroup, next, BrokerGroupAdmin.REDRIVE_BATCH_MAX, sent -> {});
@@ -126,7 +126,7 @@ record DeadLetterAdmin(AdminScope scope, String group, Filter filter) {
     /** Distinguishes a mistyped name from a consumer group without dead-letter messages. */
     private void requireGroup(List<String> brokerGroups) {
         if (new ConsumerGroupAdmin(scope).places(brokerGroups, group).isEmpty()) {
-            throw AdminScope.noGroup(group);
+            throw AdminBrokerGroupTargets.noGroup(group);
         }
     }
 

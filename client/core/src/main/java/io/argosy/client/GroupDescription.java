@@ -3,7 +3,7 @@ package io.argosy.client;
 import io.argosy.proto.v1.DescribeGroupResponse;
 import io.argosy.proto.v1.GroupSettingsInfo;
 import io.argosy.proto.v1.IfAllFail;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -62,8 +62,8 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
                     waitsIfAllFail,
                     pausedUntil,
                     pauseReason,
-                    LeaseRenewal.TOTAL_MAX,
-                    LeaseRenewal.TOTAL_MAX);
+                    LeaseRenewalTerms.TOTAL_MAX,
+                    LeaseRenewalTerms.TOTAL_MAX);
         }
 
         /** Creates the settings of a consumer group that does not back off when all messages fail. */
@@ -127,7 +127,7 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
      * hours, so three hours is returned for them.
      */
     private static Duration ackTimeout(long millis) {
-        return millis == 0 ? LeaseRenewal.TOTAL_MAX : Duration.ofMillis(millis);
+        return millis == 0 ? LeaseRenewalTerms.TOTAL_MAX : Duration.ofMillis(millis);
     }
 
     /** Merges in the description from another broker group, keeping the settings of this one. */

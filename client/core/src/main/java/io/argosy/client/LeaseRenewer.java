@@ -1,10 +1,10 @@
 package io.argosy.client;
 
-import io.argosy.client.ConsumerCalls.MessageHandle;
-import io.argosy.client.ConsumerCalls.TopicLocation;
+import io.argosy.client.ReceiveAndAckRpcs.MessageHandle;
+import io.argosy.client.ReceiveAndAckRpcs.TopicLocation;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -45,14 +45,14 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     private final ClusterLink link;
-    private final ConsumerCalls calls;
+    private final ReceiveAndAckRpcs calls;
     private final Set<Lease> held = ConcurrentHashMap.newKeySet();
     private final Runnable stopTimer;
 
-    LeaseRenewer(ClusterLink link, ConsumerCalls calls) {
+    LeaseRenewer(ClusterLink link, ReceiveAndAckRpcs calls) {
         this.link = link;
         this.calls = calls;
-        this.stopTimer = link.every(LeaseRenewal.INTERVAL, this::renewAll);
+        this.stopTimer = link.every(LeaseRenewalTerms.INTERVAL, this::renewAll);
     }
 
     /** Starts renewing the lease of a message. */
@@ -77,7 +77,7 @@ final class LeaseRenewer implements AutoCloseable {
         Map<TopicLocation, List<Lease>> byPlace = new LinkedHashMap<>();
         int overdue = 0;
         for (Lease lease : held) {
-            if (nowNanos - lease.receivedNanos >= LeaseRenewal.TOTAL_MAX.toNanos()) {
+            if (nowNanos - lease.receivedNanos >= LeaseRenewalTerms.TOTAL_MAX.toNanos()) {
                 release(lease);
                 overdue++;
             } else {
@@ -89,12 +89,14 @@ final class LeaseRenewer implements AutoCloseable {
             log.warn(
                     "{} messages were not processed within {} hours and will be redelivered",
                     overdue,
-                    LeaseRenewal.TOTAL_MAX.toHours());
+                    LeaseRenewalTerms.TOTAL_MAX.toHours());
         }
-        long nextRoundNanos = nowNanos + LeaseRenewal.INTERVAL.toNanos();
+        long nextRoundNanos = nowNanos + LeaseRenewalTerms.INTERVAL.toNanos();
         for (List<Lease> leases : byPlace.values()) {
-            for (int from = 0; from < leases.size(); from += LeaseRenewal.HANDLES_MAX) {
-                renew(leases.subList(from, Math.min(leases.size(), from + LeaseRenewal.HANDLES_MAX)), nextRoundNanos);
+            for (int from = 0; from < leases.size(); from += LeaseRenewalTerms.HANDLES_MAX) {
+                renew(
+                        leases.subList(from, Math.min(leases.size(), from + LeaseRenewalTerms.HANDLES_MAX)),
+                        nextRoundNanos);
             }
         }
     }

@@ -1,17 +1,17 @@
 package io.argosy.client;
 
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.client.internal.FetchStreamClient;
-import io.argosy.client.internal.FetchedRun;
+import io.argosy.client.internal.FetchedMessageRange;
 import io.argosy.client.internal.ParsedFetchResponse;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.ResponseCallback;
 import io.argosy.client.internal.RouteQueue;
 import io.argosy.client.internal.ServerStreamingCall;
 import io.argosy.client.internal.StaleRouteRefresher;
-import io.argosy.client.internal.StatusCodes;
-import io.argosy.client.internal.queues.QueueReader;
+import io.argosy.client.internal.StatusCodeClassifier;
+import io.argosy.client.internal.queues.PullQueuePrefetcher;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessagingServiceGrpc;
@@ -39,7 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Prefetches the queues of a pull consumer into one bounded buffer. Thread-safe, but only one thread may poll. */
-final class PrefetchBuffer implements QueueReader, AutoCloseable {
+final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PrefetchBuffer.class);
 
@@ -71,7 +71,7 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
     record Limits(int batchMax, long bytesMax, Duration longPolling) {}
 
     private final ClusterLink link;
-    private final ClientIdentity identity;
+    private final RequestHeaderSigner identity;
     private final String group;
     private final Filter filter;
     private final int batchMax;
@@ -93,7 +93,7 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
     private long bufferedBytes;
     private boolean closed;
 
-    PrefetchBuffer(ClusterLink link, ClientIdentity identity, String group, Filter filter, Limits limits) {
+    PrefetchBuffer(ClusterLink link, RequestHeaderSigner identity, String group, Filter filter, Limits limits) {
         this.link = link;
         this.identity = identity;
         this.group = group;
@@ -452,7 +452,7 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
             pendingFetch = null;
             switch (answer.code()) {
                 case Code.OK_VALUE -> {
-                    for (FetchedRun run : answer.runs()) {
+                    for (FetchedMessageRange run : answer.runs()) {
                         BufferedRun buffered = new BufferedRun(run);
                         buffer.add(buffered);
                         ownBytes += buffered.bytes();
@@ -469,7 +469,8 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
                             .setCodeValue(answer.code())
                             .setMessage(answer.message())
                             .build();
-                    CallFailure why = StatusCodes.failure(status, "reading " + queue + " at offset " + nextFetch);
+                    CallFailure why =
+                            StatusCodeClassifier.failure(status, "reading " + queue + " at offset " + nextFetch);
                     if (why.kind() == CallFailure.Kind.REFUSED) {
                         failed(why);
                     } else {
@@ -501,14 +502,14 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
                 return List.of();
             }
             try {
-                FetchedRunDecoder messages = run.messages;
+                FetchedRangeDecoder messages = run.messages;
                 if (messages == null) {
-                    messages = FetchedRunDecoder.of(run.fetched, queue);
+                    messages = FetchedRangeDecoder.of(run.fetched, queue);
                     run.messages = messages;
                 }
                 broken = 0;
                 return messages.next(count);
-            } catch (FetchedRunDecoder.CorruptRunException e) {
+            } catch (FetchedRangeDecoder.CorruptRunException e) {
                 log.warn("fetched bytes differ from the stored bytes queue={} offset={}", queue, from, e);
                 fetchLink.distrustServer();
                 readAgain(from, seenRestarts, e);
@@ -541,14 +542,14 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
 
         /** A fetched range of consecutive messages, which stays in the buffer until polls have returned all of them. */
         private static final class BufferedRun {
-            final FetchedRun fetched;
+            final FetchedMessageRange fetched;
             /** The number of messages not yet polled. */
             int left;
             /** The decoder, which only the polling thread accesses. */
             @Nullable
-            FetchedRunDecoder messages;
+            FetchedRangeDecoder messages;
 
-            BufferedRun(FetchedRun fetched) {
+            BufferedRun(FetchedMessageRange fetched) {
                 this.fetched = fetched;
                 this.left = fetched.count();
             }
@@ -646,7 +647,7 @@ final class PrefetchBuffer implements QueueReader, AutoCloseable {
                 return;
             }
             if (code != Code.OK && code != Code.MESSAGE_NOT_FOUND) {
-                broken(StatusCodes.failure(status, "reading " + queue + " at offset " + nextFetch));
+                broken(StatusCodeClassifier.failure(status, "reading " + queue + " at offset " + nextFetch));
                 return;
             }
             // The server skips filtered and deleted messages, and returns the offset at which to continue.

@@ -3,22 +3,22 @@ package io.argosy.client;
 import com.google.protobuf.CodedOutputStream;
 import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.CallbackScope;
-import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.CallbackDeadlockGuard;
 import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.RouteQueue;
 import io.argosy.client.internal.TopicRoute;
-import io.argosy.client.internal.batch.BatchSender;
-import io.argosy.client.internal.batch.DeferredBatchSender;
-import io.argosy.client.internal.batch.TopicBacklogs;
+import io.argosy.client.internal.batch.AccumulatingBatchSender;
+import io.argosy.client.internal.batch.DelayedAndHalfBatchSender;
+import io.argosy.client.internal.batch.TopicSendBacklogs;
 import io.argosy.client.internal.ordered.OrderedSender;
 import io.argosy.client.internal.send.InFlightLimiter;
 import io.argosy.client.internal.send.MessageId;
 import io.argosy.client.internal.send.MessageIdGenerator;
 import io.argosy.client.internal.send.PendingMessageTicket;
-import io.argosy.client.internal.send.ProducerCallbacks;
 import io.argosy.client.internal.send.SendOptions;
 import io.argosy.client.internal.send.SenderContext;
+import io.argosy.client.internal.send.SenderToProducerCallbacks;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Publishing;
@@ -64,16 +64,16 @@ public final class Producer implements AutoCloseable {
 
     private final ArgosyClient client;
     private final SendOptions options;
-    private final ClientIdentity identity;
-    private final SendBuffer buffer;
-    private final BatchSender batches;
-    private final DeferredBatchSender waiting;
+    private final RequestHeaderSigner identity;
+    private final SendBufferLimiter buffer;
+    private final AccumulatingBatchSender batches;
+    private final DelayedAndHalfBatchSender waiting;
     private final OrderedSender ordered;
-    private final ProducerCalls calls;
+    private final RecallAndTransactionRpcs calls;
     private final Together.ProducerContext together;
     private final Optional<TransactionCheckRunner> checks;
     private final BrokerSessions sessions;
-    private final Map<String, TopicBacklogs> topics = new ConcurrentHashMap<>();
+    private final Map<String, TopicSendBacklogs> topics = new ConcurrentHashMap<>();
     /** The topics for which this producer answers transaction status checks. */
     private final Set<String> checkedTopics = ConcurrentHashMap.newKeySet();
 
@@ -86,16 +86,16 @@ public final class Producer implements AutoCloseable {
         this.client = client;
         this.options = options;
         this.identity = client.newIdentity();
-        this.buffer = new SendBuffer(options.bufferBytes());
+        this.buffer = new SendBufferLimiter(options.bufferBytes());
         ClusterLink link = client.link();
         MessageIdGenerator ids = new MessageIdGenerator(client.newProducerId(), client.newMessageId());
         var inFlight = new InFlightLimiter(options.requestsInFlightMax(), options.bytesInFlightMax());
         SenderContext origin =
                 new SenderContext(link, identity, new BufferOwner(), options, inFlight, client.firstQueue());
-        this.batches = new BatchSender(origin, client.newProducerId(), client.newMessageId());
+        this.batches = new AccumulatingBatchSender(origin, client.newProducerId(), client.newMessageId());
         this.ordered = new OrderedSender(origin, ids, client::newProducerId);
-        this.waiting = new DeferredBatchSender(origin, client::newProducerId, client::newMessageId);
-        this.calls = new ProducerCalls(link, identity, options.deliveryTimeout());
+        this.waiting = new DelayedAndHalfBatchSender(origin, client::newProducerId, client::newMessageId);
+        this.calls = new RecallAndTransactionRpcs(link, identity, options.deliveryTimeout());
         this.together = new Together.ProducerContext(link, identity, ids, options.deliveryTimeout());
         this.checks = checker.map(each -> new TransactionCheckRunner(each, calls));
         this.checkedTopics.addAll(checked);
@@ -244,7 +244,7 @@ public final class Producer implements AutoCloseable {
             return;
         }
         closed = true;
-        if (!CallbackScope.inside() && !CallbackScope.awaitEnd(flushAll(), options.deliveryTimeout())) {
+        if (!CallbackDeadlockGuard.inside() && !CallbackDeadlockGuard.awaitEnd(flushAll(), options.deliveryTimeout())) {
             log.warn("producer closed with {} bytes not sent or not acknowledged", buffer.usedBytes());
         }
         buffer.close();
@@ -269,11 +269,11 @@ public final class Producer implements AutoCloseable {
         int bodyBytes = message.body().remaining();
         checkBody(bodyBytes);
         int messageBytes = bodyBytes + attributeBytes(message);
-        TopicBacklogs topic = topic(message.topic());
+        TopicSendBacklogs topic = topic(message.topic());
         boolean single = half || OrderedSender.isFor(message);
-        int heldBytes = messageBytes + (single ? OrderedSender.OVERHEAD_BYTES : BatchSender.OVERHEAD_BYTES);
+        int heldBytes = messageBytes + (single ? OrderedSender.OVERHEAD_BYTES : AccumulatingBatchSender.OVERHEAD_BYTES);
         // A callback that waited for buffer space would block the thread that frees it.
-        if (options.maxBlock().isZero() || CallbackScope.inside()) {
+        if (options.maxBlock().isZero() || CallbackDeadlockGuard.inside()) {
             if (!buffer.tryAcquire(heldBytes)) {
                 return false;
             }
@@ -352,19 +352,19 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    private TopicBacklogs topic(String name) {
-        TopicBacklogs known = topics.get(name);
+    private TopicSendBacklogs topic(String name) {
+        TopicSendBacklogs known = topics.get(name);
         if (known != null) {
             return known;
         }
         TopicRoute route = client.route(name, options.maxBlock());
-        TopicBacklogs queues = topics.computeIfAbsent(name, topic -> batches.topic(route));
+        TopicSendBacklogs queues = topics.computeIfAbsent(name, topic -> batches.topic(route));
         route.groups().forEach(sessions::ensure);
         return queues;
     }
 
     private void onRoute(TopicRoute route) {
-        TopicBacklogs known = topics.get(route.topic());
+        TopicSendBacklogs known = topics.get(route.topic());
         if (known != null) {
             batches.learn(known, route);
             waiting.learn(route);
@@ -388,7 +388,7 @@ public final class Producer implements AutoCloseable {
         });
     }
 
-    private final class BufferOwner implements ProducerCallbacks {
+    private final class BufferOwner implements SenderToProducerCallbacks {
 
         @Override
         public void release(long sizeBytes) {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A received message whose content is a protobuf {@link Message}. */
-abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredMessage, StoredMessage {
+abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredMessage, LazyPulledMessage {
     ProtobufMessage(QueueRef queue, long queueOffset) {
         super(queue, queueOffset);
     }

@@ -4,12 +4,12 @@ import static io.argosy.proto.v2.ClientType.PULL_CONSUMER;
 
 import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.CallbackScope;
-import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.CallbackDeadlockGuard;
 import io.argosy.client.internal.ClusterLink;
-import io.argosy.client.internal.queues.AssignedTopics;
+import io.argosy.client.internal.RequestHeaderSigner;
+import io.argosy.client.internal.queues.AssignedTopicRouteWatcher;
 import io.argosy.client.internal.queues.OffsetClient;
-import io.argosy.client.internal.queues.QueueAssignment;
+import io.argosy.client.internal.queues.QueueAssignmentPoller;
 import io.argosy.client.internal.queues.TopicSubscriptions;
 import io.argosy.proto.v1.ShareStrategy;
 import io.argosy.proto.v2.QueryOffsetPolicy;
@@ -45,7 +45,7 @@ public final class PullConsumer implements AutoCloseable {
     private final OffsetClient offsets;
     private final PrefetchBuffer buffer;
     private final TopicSubscriptions shared;
-    private final AssignedTopics whole;
+    private final AssignedTopicRouteWatcher whole;
     private final BrokerSessions sessions;
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -54,24 +54,25 @@ public final class PullConsumer implements AutoCloseable {
         this.link = client.link();
         this.group = builder.group;
         this.filter = builder.filter;
-        ClientIdentity identity = client.newIdentity();
+        RequestHeaderSigner identity = client.newIdentity();
         this.offsets = new OffsetClient(link, identity, group);
         var bufferLimits = new PrefetchBuffer.Limits(builder.batchMax, builder.bufferBytesMax, builder.longPolling);
         this.buffer = new PrefetchBuffer(link, identity, group, filter, bufferLimits);
         this.sessions = new BrokerSessions(
                 link,
                 identity,
-                new ConsumerSessionOwner(
+                new ConsumerSessionDescriptor(
                         PULL_CONSUMER, identity.namespace(), group, this::topics, Optional.of(builder.longPolling)));
         this.shared = new TopicSubscriptions(
                 link,
                 identity,
-                new QueueAssignment.Member(identity.clientId(), group, builder.sharing.strategy, new AtomicLong()),
+                new QueueAssignmentPoller.Member(
+                        identity.clientId(), group, builder.sharing.strategy, new AtomicLong()),
                 offsets,
                 builder.queuesChanged,
                 buffer,
                 sessions::ensure);
-        this.whole = new AssignedTopics(link, offsets::next, this::readNew, buffer::end);
+        this.whole = new AssignedTopicRouteWatcher(link, offsets::next, this::readNew, buffer::end);
         client.opened(this);
     }
 
@@ -94,7 +95,7 @@ public final class PullConsumer implements AutoCloseable {
      * @throws IllegalStateException if queues of the topic were assigned with {@link #assign}
      */
     public void subscribe(String topic) {
-        CallbackScope.checkMayBlock();
+        CallbackDeadlockGuard.checkMayBlock();
         ArgosyClient.await(subscribeAsync(topic));
     }
 
@@ -204,7 +205,7 @@ public final class PullConsumer implements AutoCloseable {
      * @throws ArgosyException if a queue cannot be read; polling again continues with the other queues
      */
     public List<ReceivedMessage> poll(Duration timeout) {
-        CallbackScope.checkMayBlock();
+        CallbackDeadlockGuard.checkMayBlock();
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         shared.pollBegins();
         try {

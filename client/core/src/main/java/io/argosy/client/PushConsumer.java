@@ -3,9 +3,9 @@ package io.argosy.client;
 import io.argosy.client.LeaseRenewer.Lease;
 import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.CallbackScope;
-import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.CallbackDeadlockGuard;
 import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.ResponseCallback;
 import io.argosy.client.internal.ServerStreamingCall;
 import io.argosy.client.internal.TopicRoute;
@@ -78,7 +78,7 @@ public final class PushConsumer implements AutoCloseable {
     private final int cacheMessagesMax;
     private final int receivesPerGroup;
     private final boolean reportsFailures;
-    private final ConsumerCalls calls;
+    private final ReceiveAndAckRpcs calls;
     private final LeaseRenewer leases;
     private final AckSender results;
     private final BrokerSessions sessions;
@@ -109,8 +109,8 @@ public final class PushConsumer implements AutoCloseable {
         this.receivesPerGroup = builder.receivesPerGroup;
         this.reportsFailures = builder.tellsFailures;
         this.nextTraceNanos = new AtomicLong(link.nanoTime());
-        ClientIdentity identity = client.newConcurrentIdentity();
-        this.calls = new ConsumerCalls(link, identity, builder.group, CLOSE_TIMEOUT);
+        RequestHeaderSigner identity = client.newConcurrentIdentity();
+        this.calls = new ReceiveAndAckRpcs(link, identity, builder.group, CLOSE_TIMEOUT);
         this.leases = new LeaseRenewer(link, calls);
         this.results = new AckSender(link, calls, leases, () -> closed);
         this.threads = builder.threads.orElseGet(() -> DaemonThreads.pool(
@@ -195,7 +195,7 @@ public final class PushConsumer implements AutoCloseable {
             reserved = messagesMax;
             requestedNanos = link.nanoTime();
             stream = calls.receive(
-                            new ConsumerCalls.ReceiveOptions(
+                            new ReceiveAndAckRpcs.ReceiveOptions(
                                     topic,
                                     brokerGroup,
                                     topics.getOrDefault(topic, Filter.ALL),
@@ -293,11 +293,11 @@ public final class PushConsumer implements AutoCloseable {
             return;
         }
         try {
-            Optional<String> refusal = call(message);
-            if (refusal.isEmpty()) {
+            Optional<String> rejection = call(message);
+            if (rejection.isEmpty()) {
                 results.ack(lease);
             } else {
-                results.nack(lease, retryDelays.after(message.deliveryAttempt()), refusal.get());
+                results.nack(lease, retryDelays.after(message.deliveryAttempt()), rejection.get());
             }
         } catch (RuntimeException | Error e) {
             // No result will be sent, so only the expiry of the lease can bring the message back.
@@ -369,15 +369,15 @@ public final class PushConsumer implements AutoCloseable {
             threads.shutdownNow();
             Thread.currentThread().interrupt();
         }
-        if (!CallbackScope.inside()) {
-            CallbackScope.awaitEnd(results.idle(), CLOSE_TIMEOUT);
+        if (!CallbackDeadlockGuard.inside()) {
+            CallbackDeadlockGuard.awaitEnd(results.idle(), CLOSE_TIMEOUT);
         }
         leases.close();
         sessions.close();
         client.closed(this);
     }
 
-    private final class SessionOwner extends ConsumerSessionOwner {
+    private final class SessionOwner extends ConsumerSessionDescriptor {
 
         SessionOwner(String namespace, String group) {
             super(ClientType.PUSH_CONSUMER, namespace, group, () -> topics, Optional.empty());

@@ -10,7 +10,7 @@ import java.util.Optional;
  * A message that a consumer has received. Thread-safe. It may share memory with the other messages of its response, so
  * keeping one message can keep all of them in memory.
  */
-public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactMessage {
+public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBatchMessage {
 
     private final QueueRef queue;
     private final long queueOffset;

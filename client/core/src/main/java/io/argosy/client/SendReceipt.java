@@ -3,7 +3,7 @@ package io.argosy.client;
 import io.argosy.client.internal.send.MessageId;
 import io.argosy.client.internal.send.PendingMessageTicket;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.batch.RecallHandles;
+import io.argosy.wire.batch.RecallHandleCodec;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +75,7 @@ public final class SendReceipt {
     /** Returns the handle for {@link Producer#recall}, or empty if the message is not delayed. */
     public Optional<String> recallHandle() {
         if (ticket != null && ticket.dueMillis() != CompactBatch.HALF) {
-            return Optional.of(RecallHandles.text(
+            return Optional.of(RecallHandleCodec.text(
                     queue.group(), ticket.topicId(), ticket.dueMillis(), ticket.number(), messageId()));
         }
         return recallHandle.isEmpty() ? Optional.empty() : Optional.of(recallHandle);

@@ -1,16 +1,16 @@
 package io.argosy.client;
 
-import io.argosy.client.ConsumerCalls.MessageHandle;
-import io.argosy.client.ConsumerCalls.TopicLocation;
+import io.argosy.client.ReceiveAndAckRpcs.MessageHandle;
+import io.argosy.client.ReceiveAndAckRpcs.TopicLocation;
 import io.argosy.client.internal.BrokerSessions;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.CallbackScope;
-import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.CallbackDeadlockGuard;
 import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.ResponseCallback;
 import io.argosy.client.internal.ServerStreamingCall;
 import io.argosy.client.internal.StaleRouteRefresher;
-import io.argosy.client.internal.StatusCodes;
+import io.argosy.client.internal.StatusCodeClassifier;
 import io.argosy.client.internal.TopicRoute;
 import io.argosy.proto.v2.AckMessageResponse;
 import io.argosy.proto.v2.AckMessageResultEntry;
@@ -50,7 +50,7 @@ public final class SimpleConsumer implements AutoCloseable {
     private final ClusterLink link;
     private final Map<String, Filter> topics;
     private final Duration awaitDuration;
-    private final ConsumerCalls calls;
+    private final ReceiveAndAckRpcs calls;
     private final BrokerSessions sessions;
     private final AtomicInteger nextTarget = new AtomicInteger();
     private volatile boolean closed;
@@ -60,12 +60,12 @@ public final class SimpleConsumer implements AutoCloseable {
         this.link = client.link();
         this.topics = Map.copyOf(builder.topics);
         this.awaitDuration = builder.awaitDuration;
-        ClientIdentity identity = client.newIdentity();
-        this.calls = new ConsumerCalls(link, identity, builder.group, Duration.ofSeconds(10));
+        RequestHeaderSigner identity = client.newIdentity();
+        this.calls = new ReceiveAndAckRpcs(link, identity, builder.group, Duration.ofSeconds(10));
         this.sessions = new BrokerSessions(
                 link,
                 identity,
-                new ConsumerSessionOwner(
+                new ConsumerSessionDescriptor(
                         ClientType.SIMPLE_CONSUMER,
                         identity.namespace(),
                         builder.group,
@@ -83,7 +83,7 @@ public final class SimpleConsumer implements AutoCloseable {
      * @return the messages, or an empty list if none arrived in time
      */
     public List<ReceivedMessage> receive(int messagesMax, Duration invisible) {
-        CallbackScope.checkMayBlock();
+        CallbackDeadlockGuard.checkMayBlock();
         PendingReceive receiving = startReceive(messagesMax, invisible);
         try {
             return ArgosyClient.await(receiving.result);
@@ -150,7 +150,7 @@ public final class SimpleConsumer implements AutoCloseable {
             firstPass = spread && turns.getAndIncrement() < turn.groups;
             Duration left = Duration.ofNanos(firstPass ? 0 : Math.max(0, deadlineNanos - link.nanoTime()));
             stream = calls.receive(
-                    new ConsumerCalls.ReceiveOptions(
+                    new ReceiveAndAckRpcs.ReceiveOptions(
                             place.topic(),
                             place.brokerGroup(),
                             topics.getOrDefault(place.topic(), Filter.ALL),
@@ -234,12 +234,12 @@ public final class SimpleConsumer implements AutoCloseable {
     private static void requireAcknowledged(AckMessageResponse answer) {
         for (AckMessageResultEntry entry : answer.getEntriesList()) {
             if (entry.getStatus().getCode() != Code.OK) {
-                throw ArgosyException.of(
-                        StatusCodes.failure(entry.getStatus(), "acknowledging message " + entry.getMessageId()));
+                throw ArgosyException.of(StatusCodeClassifier.failure(
+                        entry.getStatus(), "acknowledging message " + entry.getMessageId()));
             }
         }
-        if (!StatusCodes.isSuccess(answer.getStatus().getCode())) {
-            CallFailure failure = StatusCodes.failure(answer.getStatus(), "acknowledging");
+        if (!StatusCodeClassifier.isSuccess(answer.getStatus().getCode())) {
+            CallFailure failure = StatusCodeClassifier.failure(answer.getStatus(), "acknowledging");
             throw ArgosyException.of(failure);
         }
     }

@@ -1,8 +1,8 @@
 package io.argosy.client;
 
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.RequestTarget;
 import io.argosy.client.internal.RouteQueue;
 import io.argosy.client.internal.StaleRouteRefresher;
@@ -54,7 +54,7 @@ public final class Together {
     private static final Duration TIMEOUT_MAX = Duration.ofSeconds(50);
 
     /** The state shared by all atomic sends of one producer. */
-    record ProducerContext(ClusterLink link, ClientIdentity identity, MessageIdGenerator ids, Duration timeout) {
+    record ProducerContext(ClusterLink link, RequestHeaderSigner identity, MessageIdGenerator ids, Duration timeout) {
 
         ProducerContext {
             timeout = timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout;

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
-import io.argosy.client.internal.admin.BrokerGroups;
-import io.argosy.client.internal.admin.TopicChange;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
+import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.AlterTopicResponse;
@@ -24,11 +24,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Implements the topic operations of {@link ArgosyAdmin}. */
-record TopicAdmin(AdminScope scope) {
+record TopicAdmin(AdminBrokerGroupTargets scope) {
 
     boolean create(CreateTopicRequest request) {
         String name = request.getName();
-        AdminScope.Cluster cluster = scope.cluster();
+        AdminBrokerGroupTargets.Cluster cluster = scope.cluster();
         if (!places(cluster.up(), name).isEmpty()) {
             return false;
         }
@@ -36,28 +36,28 @@ record TopicAdmin(AdminScope scope) {
             cluster.requireAll("may already have topic " + name
                     + ", which would lose its order if it existed in two broker groups");
         }
-        String chosen = BrokerGroups.hostsFor(name, BrokerGroups.up(cluster.groups()))
+        String chosen = BrokerGroupChooser.hostsFor(name, BrokerGroupChooser.up(cluster.groups()))
                 .get(0)
                 .name();
         CreateTopicResponse answer =
                 scope.ask(chosen, AdminGrpc.getCreateTopicMethod(), request, "creating topic " + name);
         awaitRoute(name, Map.of(chosen, answer.getTopic().getQueueCount()));
-        return AdminScope.isDone(answer);
+        return AdminBrokerGroupTargets.isDone(answer);
     }
 
     void alter(AlterTopicRequest change) {
         String name = change.getName();
-        AdminScope.Cluster cluster = scope.cluster();
-        if (!TopicChange.isCopied(change)) {
+        AdminBrokerGroupTargets.Cluster cluster = scope.cluster();
+        if (!TopicChangePlanner.isCopied(change)) {
             cluster.requireAll("would not get the queues or the type of topic " + name);
         }
         SortedMap<String, TopicInfo> places = new TreeMap<>();
         places(cluster.up(), name).forEach((where, topic) -> places.put(where, topic.getTopic()));
         if (places.isEmpty()) {
             cluster.requireAll("no other broker group has topic " + name);
-            throw AdminScope.noTopic(name);
+            throw AdminBrokerGroupTargets.noTopic(name);
         }
-        TopicChange whole = new TopicChange(change, places);
+        TopicChangePlanner whole = new TopicChangePlanner(change, places);
         whole.problem().ifPresent(problem -> {
             throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
         });
@@ -69,7 +69,7 @@ record TopicAdmin(AdminScope scope) {
                 where -> requireNonNull(requests.get(where)),
                 "altering topic " + name);
         if (done.isEmpty()) {
-            throw AdminScope.noTopic(name);
+            throw AdminBrokerGroupTargets.noTopic(name);
         }
         if (done.values().stream().allMatch(answer -> answer.getTopic().getChangedMillis() == 0)) {
             cluster.requireAll("the broker groups that have the change are too old to forward it");

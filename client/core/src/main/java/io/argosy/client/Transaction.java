@@ -11,10 +11,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Transaction {
 
-    private final ProducerCalls calls;
+    private final RecallAndTransactionRpcs calls;
     private final SendReceipt receipt;
 
-    Transaction(ProducerCalls calls, SendReceipt receipt) {
+    Transaction(RecallAndTransactionRpcs calls, SendReceipt receipt) {
         this.calls = calls;
         this.receipt = receipt;
     }

@@ -22,10 +22,10 @@ final class TransactionCheckRunner implements AutoCloseable {
     private static final int WAITING_MAX = 10_000;
 
     private final TransactionChecker checker;
-    private final ProducerCalls calls;
+    private final RecallAndTransactionRpcs calls;
     private final ThreadPoolExecutor threads;
 
-    TransactionCheckRunner(TransactionChecker checker, ProducerCalls calls) {
+    TransactionCheckRunner(TransactionChecker checker, RecallAndTransactionRpcs calls) {
         this.checker = checker;
         this.calls = calls;
         this.threads =

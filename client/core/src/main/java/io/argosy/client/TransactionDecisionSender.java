@@ -4,11 +4,11 @@ import static io.argosy.client.internal.CallFailure.unwrap;
 
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.CallFailure.Kind;
-import io.argosy.client.internal.CallbackScope;
-import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.CallbackDeadlockGuard;
 import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.RequestTarget;
-import io.argosy.client.internal.StatusCodes;
+import io.argosy.client.internal.StatusCodeClassifier;
 import io.argosy.client.internal.send.PendingMessageTicket;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.EndTransactionsRequest;
@@ -64,7 +64,7 @@ final class TransactionDecisionSender {
     private record Decision(PendingMessageTicket ticket, boolean commit) {}
 
     private final ClusterLink link;
-    private final ClientIdentity identity;
+    private final RequestHeaderSigner identity;
     private final Duration timeout;
     private final Map<String, IdDecisionQueue> byIds = new ConcurrentHashMap<>();
     private final Map<String, TicketDecisionQueue> byTickets = new ConcurrentHashMap<>();
@@ -74,7 +74,7 @@ final class TransactionDecisionSender {
      *
      * @param timeout how long each request is retried
      */
-    TransactionDecisionSender(ClusterLink link, ClientIdentity identity, Duration timeout) {
+    TransactionDecisionSender(ClusterLink link, RequestHeaderSigner identity, Duration timeout) {
         this.link = link;
         this.identity = identity;
         this.timeout = timeout;
@@ -121,7 +121,7 @@ final class TransactionDecisionSender {
                 }
                 requests++;
             }
-            CallbackScope.defer(this::sendNext);
+            CallbackDeadlockGuard.defer(this::sendNext);
             return end.result;
         }
 
@@ -305,7 +305,8 @@ final class TransactionDecisionSender {
         List<PendingDecision<T>> again = new ArrayList<>(0);
         for (int i = 0; i < ends.size(); i++) {
             PendingDecision<T> end = ends.get(i);
-            if (i < results.size() && StatusCodes.isSuccess(results.get(i).getCode())) {
+            if (i < results.size()
+                    && StatusCodeClassifier.isSuccess(results.get(i).getCode())) {
                 end.result.complete(null);
             } else if (i < results.size()
                     && results.get(i).getCode() == Code.TOO_MANY_REQUESTS
@@ -314,7 +315,7 @@ final class TransactionDecisionSender {
             } else {
                 end.result.completeExceptionally(
                         i < results.size()
-                                ? StatusCodes.failure(results.get(i), end.description())
+                                ? StatusCodeClassifier.failure(results.get(i), end.description())
                                 : new CallFailure(Kind.UNKNOWN_OUTCOME, 0, end.description() + " got no response"));
             }
         }

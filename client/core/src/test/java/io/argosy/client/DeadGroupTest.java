@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.argosy.client.internal.ClientEnvironment;
-import io.argosy.client.internal.queues.AssignedTopics;
+import io.argosy.client.internal.queues.AssignedTopicRouteWatcher;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedHost;
@@ -24,7 +24,7 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.bulk.BulkRpcDescriptors;
+import io.argosy.wire.bulk.ProduceFetchRpcDescriptors;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,7 +102,7 @@ final class DeadGroupTest {
         send();
         List<String> seenByFirst = new ArrayList<>();
         dying().serve(
-                        BulkRpcDescriptors.PRODUCE_SERVER,
+                        ProduceFetchRpcDescriptors.PRODUCE_SERVER,
                         answers -> request -> request.batches().forEach(place -> {
                             var checked =
                                     CompactBatch.check(ByteBuffer.wrap(request.bytes(), place.at(), place.sizeBytes())
@@ -385,7 +385,7 @@ final class DeadGroupTest {
     @ValueSource(booleans = {true, false})
     void queuesOfAWholeTopicGoOnAtTheirPositionsIfTheSameGroupReturns(boolean same) {
         Map<QueueRef, Long> begun = new HashMap<>();
-        AssignedTopics whole = new AssignedTopics(
+        AssignedTopicRouteWatcher whole = new AssignedTopicRouteWatcher(
                 client.link(), queue -> CompletableFuture.completedFuture(0L), begun::put, queue -> OptionalLong.of(7));
         time.pass(Duration.ofSeconds(6));
         whole.add("t", List.of(new QueueRef("t", "g1", 0)));

@@ -64,8 +64,8 @@ import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.proto.v2.UpdateOffsetResponse;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
-import io.argosy.wire.bulk.BulkRpcDescriptors;
 import io.argosy.wire.bulk.InboundProduceRequest;
+import io.argosy.wire.bulk.ProduceFetchRpcDescriptors;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -208,7 +208,7 @@ final class FakeCluster implements AutoCloseable {
         return ServerServiceDefinition.builder(BulkGrpc.SERVICE_NAME)
                 .addMethod(fetch)
                 .addMethod(
-                        BulkRpcDescriptors.PRODUCE_SERVER,
+                        ProduceFetchRpcDescriptors.PRODUCE_SERVER,
                         ServerCalls.asyncBidiStreamingCall(answer ->
                                 Objects.requireNonNull(current.get(id)).produce(answer)))
                 .build();

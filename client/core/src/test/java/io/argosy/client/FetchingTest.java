@@ -11,7 +11,7 @@ import io.argosy.proto.v1.Run;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -96,7 +96,7 @@ final class FetchingTest {
                 assertThat(message.storedAt()).isEqualTo(Instant.ofEpochSecond(2));
                 assertThat(message.deliveryAttempt()).isZero();
                 assertThat(message.messageId())
-                        .isEqualTo(compact ? MessageIds.text(77, 5, 100 + i % FakeBulk.BATCH) : "id" + i);
+                        .isEqualTo(compact ? MessageIdFormatter.text(77, 5, 100 + i % FakeBulk.BATCH) : "id" + i);
             }
             assertThat(consumer.position(QUEUE)).isEqualTo(25);
         }

@@ -8,7 +8,7 @@ import io.argosy.client.sim.SimulatedExecutor;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
 import io.argosy.client.sim.VirtualTime;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -120,7 +120,7 @@ final class PushConsumerSimulationTest {
         publish(1);
         consumer(FAST, first).build();
 
-        time.pass(LeaseRenewal.LEASE.minusSeconds(1));
+        time.pass(LeaseRenewalTerms.LEASE.minusSeconds(1));
         assertThat(first).isEmpty();
         time.pass(Duration.ofSeconds(2));
         assertThat(first).containsExactly(0L);
@@ -167,11 +167,11 @@ final class PushConsumerSimulationTest {
         group.serveLeaseRenewals();
         holdOneMessage(Duration.ofHours(4));
 
-        time.pass(LeaseRenewal.TOTAL_MAX.minusMinutes(1));
+        time.pass(LeaseRenewalTerms.TOTAL_MAX.minusMinutes(1));
         consumer(FAST, second).build();
         time.pass(Duration.ofMinutes(1));
         assertThat(second).isEmpty();
-        time.pass(LeaseRenewal.LEASE.plusSeconds(1));
+        time.pass(LeaseRenewalTerms.LEASE.plusSeconds(1));
         assertThat(second).containsExactly(0L);
     }
 

@@ -19,7 +19,7 @@ import io.argosy.proto.v1.TicketRun;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
 import io.argosy.wire.batch.CompactBatch;
-import io.argosy.wire.batch.RecallHandles;
+import io.argosy.wire.batch.RecallHandleCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -151,7 +151,8 @@ final class WaitingBatchesTest {
         assertThat(stored.batch().dueMillis(1)).isEqualTo(due.toEpochMilli() - 2);
         assertThat(last.queueOffset()).isEqualTo(-1);
         assertThat(last.recallHandle())
-                .contains(RecallHandles.text("g1", StoredLog.TOPIC_ID, due.toEpochMilli() - 2, 2, stored.messageId()));
+                .contains(RecallHandleCodec.text(
+                        "g1", StoredLog.TOPIC_ID, due.toEpochMilli() - 2, 2, stored.messageId()));
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -53,7 +53,7 @@ final class WithoutZstdTest {
         CompactBatchBuilder batch = new CompactBatchBuilder(new byte[64], "host");
         batch.add(ByteBuffer.wrap(BODY.getBytes(UTF_8)), Optional.empty(), List.of(), Map.of());
         ByteString compressed = ByteString.copyFrom(
-                batch.seal(new CompactBatchBuilder.HeaderFields(0, 77, 1, 1_000, 5, 100), BodyCodec.ZSTD)
+                batch.seal(new CompactBatchBuilder.HeaderFields(0, 77, 1, 1_000, 5, 100), BodyCompressionCodec.ZSTD)
                         .toByteBuffer());
         cluster.fetchScript = (replica, answer) -> answer.getRunsCount() == 0
                 ? answer

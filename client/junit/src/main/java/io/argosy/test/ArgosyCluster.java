@@ -6,7 +6,7 @@ import io.argosy.client.TopicOptions;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.EmbeddedBrokerGroup;
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import io.argosy.embedded.Superuser;
 import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
@@ -63,7 +63,7 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /** Starts a cluster on the claimed ports, or on other free ports if any of them is in use. */
-    static ArgosyCluster startOn(PortClaim claim) {
+    static ArgosyCluster startOn(PortBlockReservation claim) {
         return start(free -> claim.ports().areFree() ? claim.ports() : free);
     }
 

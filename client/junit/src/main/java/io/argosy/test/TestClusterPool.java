@@ -1,6 +1,6 @@
 package io.argosy.test;
 
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +22,7 @@ final class TestClusterPool {
      * The ports of the shared cluster, which stay reserved when that cluster is replaced. Spring caches contexts with
      * these addresses for later test classes, so another process must not start a cluster on them.
      */
-    private final PortClaim ports = PortClaim.take(1);
+    private final PortBlockReservation ports = PortBlockReservation.take(1);
 
     /** Returns the cluster for a test class that is starting. */
     synchronized ArgosyCluster take(boolean own) {

@@ -12,7 +12,7 @@ import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PushConsumer;
 import io.argosy.embedded.EmbeddedBrokerGroup;
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -211,7 +211,7 @@ final class ArgosyExtensionTest {
     @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
     @SuppressWarnings("try") // Both end earlier if all goes well.
     void clientsOfAUsedClusterGoOnWithTheNextOne() throws InterruptedException {
-        PortClaim ports = PortClaim.take(1);
+        PortBlockReservation ports = PortBlockReservation.take(1);
         ArgosyCluster used = ArgosyCluster.startOn(ports);
         BlockingQueue<Integer> sizes = new LinkedBlockingQueue<>();
         try (ports;

@@ -142,7 +142,8 @@ public final class DevCluster implements AutoCloseable {
         for (int attempt = 1; ; attempt++) {
             try {
                 return ComponentLifecycle.start(lifecycle -> {
-                    DevPorts free = lifecycle.add("ports", PortClaim.take(1)).ports();
+                    DevPorts free =
+                            lifecycle.add("ports", PortBlockReservation.take(1)).ports();
                     return new DevCluster(folder, chosen.apply(free), hosts, Purpose.TESTS, failure, lifecycle);
                 });
             } catch (ServerStartException e) {

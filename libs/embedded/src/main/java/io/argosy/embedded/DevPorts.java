@@ -66,7 +66,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
      * @throws ServerStartException if there is no such block
      */
     public static DevPorts free(int groups) {
-        try (PortClaim claim = PortClaim.take(groups)) {
+        try (PortBlockReservation claim = PortBlockReservation.take(groups)) {
             return claim.ports();
         }
     }

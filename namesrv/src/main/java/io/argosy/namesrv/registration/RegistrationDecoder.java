@@ -1,7 +1,7 @@
 package io.argosy.namesrv.registration;
 
 import com.google.protobuf.ByteString;
-import io.argosy.namesrv.route.GroupFencingToken;
+import io.argosy.namesrv.route.RegistrationFencingToken;
 import io.argosy.namesrv.route.ReplicaRegistration;
 import io.argosy.namesrv.route.TopicChanges;
 import io.argosy.proto.v1.Delta;
@@ -56,12 +56,12 @@ final class RegistrationDecoder {
                 delta.getDeletedTopicsList());
     }
 
-    static GroupFencingToken fence(GroupFence fence) {
+    static RegistrationFencingToken fence(GroupFence fence) {
         if (fence.getGroupName().isEmpty() || fence.getGroupName().length() > GROUP_CHARS_MAX) {
             throw new IllegalArgumentException("group_name must have 1 to " + GROUP_CHARS_MAX + " characters");
         }
         Optional<Integer> leaderId = fence.getLeaderId() == 0 ? Optional.empty() : Optional.of(fence.getLeaderId());
-        return new GroupFencingToken(
+        return new RegistrationFencingToken(
                 fence.getGroupName(), uuid(fence.getGroupUuid()), fence.getRecoveryEpoch(), fence.getTerm(), leaderId);
     }
 

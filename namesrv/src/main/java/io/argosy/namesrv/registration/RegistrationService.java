@@ -105,18 +105,18 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
 
         private RegistrationAck answer(RegistrationResult verdict) {
             RegistrationAck.Builder ack = RegistrationAck.newBuilder();
-            if (verdict instanceof RegistrationResult.Rejected refused) {
+            if (verdict instanceof RegistrationResult.Rejected rejected) {
                 // A rejection repeats with every heartbeat, so each reason is logged only once.
-                if (!refused.reason().equals(lastRejection)) {
-                    lastRejection = refused.reason();
-                    if (refused.notYet()) {
-                        log.info("registration waits from={} reason={}", principal, refused.reason());
+                if (!rejected.reason().equals(lastRejection)) {
+                    lastRejection = rejected.reason();
+                    if (rejected.notYet()) {
+                        log.info("registration waits from={} reason={}", principal, rejected.reason());
                     } else {
-                        log.warn("registration rejected from={} reason={}", principal, refused.reason());
+                        log.warn("registration rejected from={} reason={}", principal, rejected.reason());
                     }
                 }
-                return ack.setReason(refused.reason())
-                        .setNotYet(refused.notYet())
+                return ack.setReason(rejected.reason())
+                        .setNotYet(rejected.notYet())
                         .build();
             }
             lastRejection = "";

@@ -1,6 +1,6 @@
 package io.argosy.namesrv.registration;
 
-import io.argosy.namesrv.route.GroupRoute;
+import io.argosy.namesrv.route.BrokerGroupRoute;
 import io.argosy.namesrv.route.RouteTable;
 import io.argosy.namesrv.route.RouteTable.GroupTopics;
 import io.argosy.proto.v1.DescribeRoutesRequest;
@@ -36,7 +36,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
         answers.onCompleted();
     }
 
-    private static boolean isKnown(GroupRoute group, Map<String, KnownTopics> known) {
+    private static boolean isKnown(BrokerGroupRoute group, Map<String, KnownTopics> known) {
         KnownTopics topics = known.get(group.name());
         return topics != null
                 && topics.getGroupUuid().equals(DescribeClusterService.bytes(group.groupUuid()))
@@ -45,7 +45,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
     }
 
     private static GroupRoutes routes(GroupTopics each) {
-        GroupRoute group = each.group();
+        BrokerGroupRoute group = each.group();
         GroupRoutes.Builder routes = GroupRoutes.newBuilder()
                 .setName(group.name())
                 .setGroupUuid(DescribeClusterService.bytes(group.groupUuid()))

@@ -1,6 +1,6 @@
 package io.argosy.namesrv.route;
 
-import io.argosy.namesrv.route.GroupRoute.ReplicaRoute;
+import io.argosy.namesrv.route.BrokerGroupRoute.ReplicaRoute;
 import io.argosy.proto.v1.AutoCreate;
 import io.argosy.proto.v1.GroupRetries;
 import io.argosy.proto.v1.ReplicaAddress;
@@ -48,7 +48,7 @@ final class BrokerGroupRouteState {
     /** The last known replicas, kept after all of them have expired. */
     private List<ReplicaRoute> last = List.of();
 
-    BrokerGroupRouteState(GroupFencingToken fence) {
+    BrokerGroupRouteState(RegistrationFencingToken fence) {
         this.name = fence.groupName();
         this.groupUuid = fence.groupUuid();
         this.recoveryEpoch = fence.recoveryEpoch();
@@ -72,7 +72,7 @@ final class BrokerGroupRouteState {
         }
     }
 
-    boolean sameIncarnation(GroupFencingToken fence) {
+    boolean sameIncarnation(RegistrationFencingToken fence) {
         return groupUuid.equals(fence.groupUuid()) && recoveryEpoch == fence.recoveryEpoch();
     }
 
@@ -113,7 +113,7 @@ final class BrokerGroupRouteState {
     }
 
     /** Records a heartbeat. Returns false if the replica is not registered with this session. */
-    boolean recordHeartbeat(long session, int replicaId, GroupFencingToken fence, long nowNanos) {
+    boolean recordHeartbeat(long session, int replicaId, RegistrationFencingToken fence, long nowNanos) {
         ReplicaState replica = registered.get(replicaId);
         if (replica == null || replica.session != session) {
             return false;
@@ -182,7 +182,7 @@ final class BrokerGroupRouteState {
      * Updates the term and leader, ignoring updates from older terms. Within a term, only the leader's own updates
      * change the leader. A leader that has lost its majority steps down without changing the term.
      */
-    private void updateTerm(int replicaId, GroupFencingToken fence) {
+    private void updateTerm(int replicaId, RegistrationFencingToken fence) {
         if (fence.term() > term) {
             term = fence.term();
             leader = fence.leader();
@@ -203,8 +203,8 @@ final class BrokerGroupRouteState {
                 .findFirst();
     }
 
-    GroupRoute view() {
-        return new GroupRoute(
+    BrokerGroupRoute view() {
+        return new BrokerGroupRoute(
                 name,
                 groupUuid,
                 term,

@@ -20,7 +20,7 @@ import java.util.List;
  */
 public record ReplicaRegistration(
         int replicaId,
-        GroupFencingToken fence,
+        RegistrationFencingToken fence,
         List<ReplicaAddress> replicas,
         long topicsVersion,
         List<TopicRoute> topics,
@@ -51,7 +51,7 @@ public record ReplicaRegistration(
      * Returns a copy with the given fencing token. The copy omits the topics and retry policies, because they are not
      * needed after the registration is applied.
      */
-    ReplicaRegistration summary(GroupFencingToken newer) {
+    ReplicaRegistration summary(RegistrationFencingToken newer) {
         return new ReplicaRegistration(
                 replicaId,
                 newer,

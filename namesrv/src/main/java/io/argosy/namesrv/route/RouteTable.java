@@ -38,12 +38,12 @@ public final class RouteTable {
     private static final int GONE_MAX = 1000;
 
     private final long expiryNanos;
-    private final GroupNameRegistry owners;
+    private final BrokerGroupNameOwners owners;
     private final Map<String, BrokerGroupRouteState> groups = new TreeMap<>();
-    private final Map<Long, RejectedReplica> refused = new TreeMap<>();
+    private final Map<Long, RejectedReplica> rejected = new TreeMap<>();
 
     /** Recently removed broker groups. A lagging replica may not know of the removal and try to register again. */
-    private final Deque<GroupFencingToken> gone = new ArrayDeque<>();
+    private final Deque<RegistrationFencingToken> gone = new ArrayDeque<>();
 
     private long sessions;
     private volatile Namespaces namespaces = Namespaces.NONE;
@@ -57,14 +57,14 @@ public final class RouteTable {
      */
     public RouteTable(Duration expiry, OptionalLong startNanos) {
         this.expiryNanos = expiry.toNanos();
-        this.owners = new GroupNameRegistry(expiry, startNanos);
+        this.owners = new BrokerGroupNameOwners(expiry, startNanos);
     }
 
     /** The state of one registration stream. Its methods may be called from any thread, but not concurrently. */
     public final class RegistrationSession {
 
         private final long number;
-        private Optional<GroupFencingToken> fence = Optional.empty();
+        private Optional<RegistrationFencingToken> fence = Optional.empty();
         private int replicaId;
         /** The replica's last full registration, without topics. */
         private Optional<ReplicaRegistration> registration = Optional.empty();
@@ -77,9 +77,9 @@ public final class RouteTable {
         public RegistrationResult full(ReplicaRegistration state, long nowNanos) {
             synchronized (RouteTable.this) {
                 registration = Optional.of(state.summary(state.fence()));
-                Optional<RegistrationResult> refusal = refusal(state, nowNanos);
-                if (refusal.isPresent()) {
-                    return refusal.get();
+                Optional<RegistrationResult> rejection = rejection(state, nowNanos);
+                if (rejection.isPresent()) {
+                    return rejection.get();
                 }
                 leavePreviousPlace(state);
                 fence = Optional.of(state.fence());
@@ -120,7 +120,7 @@ public final class RouteTable {
         public RegistrationResult gone(ReplicaRegistration state) {
             synchronized (RouteTable.this) {
                 registration = Optional.of(state.summary(state.fence()));
-                GroupFencingToken left = state.fence();
+                RegistrationFencingToken left = state.fence();
                 if (!isGone(left)) {
                     log.info("group has left the cluster name={} uuid={}", left.groupName(), left.groupUuid());
                     gone.addFirst(left);
@@ -138,21 +138,21 @@ public final class RouteTable {
             }
         }
 
-        private RegistrationResult wasRemoved(GroupFencingToken left) {
-            refused.remove(number);
+        private RegistrationResult wasRemoved(RegistrationFencingToken left) {
+            rejected.remove(number);
             return new Rejected(
                     "broker group " + left.groupName() + " was removed from the cluster: stop this process", false);
         }
 
         /** Applies a topic delta and updates the term and leader. */
-        public RegistrationResult delta(GroupFencingToken newer, TopicChanges changes, long nowNanos) {
+        public RegistrationResult delta(RegistrationFencingToken newer, TopicChanges changes, long nowNanos) {
             synchronized (RouteTable.this) {
                 return update(newer, nowNanos, group -> acceptedIf(group.change(changes)));
             }
         }
 
         /** Records a heartbeat and updates the term and leader. */
-        public RegistrationResult heartbeat(GroupFencingToken newer, long topicsVersion, long nowNanos) {
+        public RegistrationResult heartbeat(RegistrationFencingToken newer, long topicsVersion, long nowNanos) {
             synchronized (RouteTable.this) {
                 return update(newer, nowNanos, group -> acceptedIf(group.knowsTopicsUpTo(topicsVersion)));
             }
@@ -161,7 +161,7 @@ public final class RouteTable {
         /** Marks the replica as disconnected when its stream ends. The group's route stays until it expires. */
         public void closed() {
             synchronized (RouteTable.this) {
-                refused.remove(number);
+                rejected.remove(number);
                 currentGroup().ifPresent(group -> {
                     if (group.disconnected(number, replicaId)) {
                         log.info("replica disconnected group={} replica={}", group.name, replicaId);
@@ -175,13 +175,16 @@ public final class RouteTable {
         }
 
         private RegistrationResult update(
-                GroupFencingToken newer, long nowNanos, Function<BrokerGroupRouteState, RegistrationResult> change) {
+                RegistrationFencingToken newer,
+                long nowNanos,
+                Function<BrokerGroupRouteState, RegistrationResult> change) {
             if (registration.isEmpty()) {
                 return new FullStateRequired();
             }
-            Optional<RegistrationResult> refusal = refusal(registration.get().summary(newer), nowNanos);
-            if (refusal.isPresent()) {
-                return refusal.get();
+            Optional<RegistrationResult> rejection =
+                    rejection(registration.get().summary(newer), nowNanos);
+            if (rejection.isPresent()) {
+                return rejection.get();
             }
             BrokerGroupRouteState group = groups.get(newer.groupName());
             if (group == null
@@ -195,23 +198,23 @@ public final class RouteTable {
         }
 
         /** Returns the rejection if this replica's updates must not be applied (D4). */
-        private Optional<RegistrationResult> refusal(ReplicaRegistration state, long nowNanos) {
+        private Optional<RegistrationResult> rejection(ReplicaRegistration state, long nowNanos) {
             if (isGone(state.fence())) {
                 return Optional.of(wasRemoved(state.fence()));
             }
-            Optional<Rejected> refusal = RouteTable.this.refusal(state, nowNanos);
-            if (refusal.filter(r -> !r.notYet()).isPresent()) {
-                refused.put(
+            Optional<Rejected> rejection = RouteTable.this.refusal(state, nowNanos);
+            if (rejection.filter(r -> !r.notYet()).isPresent()) {
+                rejected.put(
                         number,
                         new RejectedReplica(
                                 state.fence().groupName(),
                                 state.fence().groupUuid(),
                                 state.ownAddress(),
-                                refusal.get().reason()));
+                                rejection.get().reason()));
             } else {
-                refused.remove(number);
+                rejected.remove(number);
             }
-            return refusal.map(r -> r);
+            return rejection.map(r -> r);
         }
 
         private void leavePreviousPlace(ReplicaRegistration state) {
@@ -234,8 +237,8 @@ public final class RouteTable {
     }
 
     /** Returns the connected replicas whose registration is rejected, in the order in which they connected. */
-    public synchronized List<RejectedReplica> refused() {
-        return List.copyOf(refused.values());
+    public synchronized List<RejectedReplica> rejected() {
+        return List.copyOf(rejected.values());
     }
 
     /**
@@ -265,7 +268,7 @@ public final class RouteTable {
     }
 
     /** Returns whether the group was removed. A group forcibly recovered from a backup counts as a different group. */
-    private boolean isGone(GroupFencingToken fence) {
+    private boolean isGone(RegistrationFencingToken fence) {
         return gone.stream()
                 .anyMatch(left ->
                         left.groupUuid().equals(fence.groupUuid()) && left.recoveryEpoch() == fence.recoveryEpoch());
@@ -303,15 +306,15 @@ public final class RouteTable {
     }
 
     /** Returns all broker groups, sorted by name. */
-    public synchronized List<GroupRoute> groups() {
+    public synchronized List<BrokerGroupRoute> groups() {
         return groups.values().stream().map(BrokerGroupRouteState::view).toList();
     }
 
     /** Returns all broker groups, sorted by name. Topics are included for the groups that match the predicate. */
-    public synchronized List<GroupTopics> groups(Predicate<GroupRoute> topicsWanted) {
+    public synchronized List<GroupTopics> groups(Predicate<BrokerGroupRoute> topicsWanted) {
         return groups.values().stream()
                 .map(group -> {
-                    GroupRoute view = group.view();
+                    BrokerGroupRoute view = group.view();
                     return new GroupTopics(
                             view,
                             topicsWanted.test(view)
@@ -326,7 +329,7 @@ public final class RouteTable {
      *
      * @param topics empty if the caller did not request them
      */
-    public record GroupTopics(GroupRoute group, Optional<List<TopicRoute>> topics) {}
+    public record GroupTopics(BrokerGroupRoute group, Optional<List<TopicRoute>> topics) {}
 
     /** Returns the broker groups that host the topic, sorted by name; empty if the topic is unknown. */
     public synchronized List<TopicPlacement> placements(String topic) {
@@ -341,10 +344,10 @@ public final class RouteTable {
     }
 
     /** A topic's route in one of the broker groups that host it. */
-    public record TopicPlacement(GroupRoute group, TopicRoute topic) {}
+    public record TopicPlacement(BrokerGroupRoute group, TopicRoute topic) {}
 
     private Optional<Rejected> refusal(ReplicaRegistration state, long nowNanos) {
-        GroupFencingToken fence = state.fence();
+        RegistrationFencingToken fence = state.fence();
         BrokerGroupRouteState group = groups.get(fence.groupName());
         if (group == null || group.isExpired() || !group.groupUuid.equals(fence.groupUuid())) {
             return owners.rejection(state, group != null && group.anyConnected(), nowNanos);

@@ -1,6 +1,6 @@
 package io.argosy.namesrv.route;
 
-import io.argosy.namesrv.route.GroupRoute.ReplicaRoute;
+import io.argosy.namesrv.route.BrokerGroupRoute.ReplicaRoute;
 import io.argosy.proto.v1.ReplicaAddress;
 import io.argosy.wire.name.HostPortFormat;
 import io.argosy.wire.route.RouteSource;
@@ -30,16 +30,16 @@ public final class RouteTableSource implements RouteSource {
 
     @Override
     public List<RejectedReplica> rejected() {
-        return table.refused().stream()
-                .map(refused -> new RejectedReplica(
-                        refused.groupName(),
-                        refused.groupUuid(),
-                        replica(new ReplicaRoute(refused.address(), true, 0)),
-                        refused.reason()))
+        return table.rejected().stream()
+                .map(rejected -> new RejectedReplica(
+                        rejected.groupName(),
+                        rejected.groupUuid(),
+                        replica(new ReplicaRoute(rejected.address(), true, 0)),
+                        rejected.reason()))
                 .toList();
     }
 
-    private static BrokerGroup group(GroupRoute route) {
+    private static BrokerGroup group(BrokerGroupRoute route) {
         return new BrokerGroup(
                 route.name(),
                 Optional.of(route.groupUuid()),

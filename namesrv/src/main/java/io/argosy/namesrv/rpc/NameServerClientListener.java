@@ -6,7 +6,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.argosy.proto.v1.GroupRetries;
 import io.argosy.proto.v2.Code;
 import io.argosy.server.forwarding.BrokerGroupForwarder;
-import io.argosy.server.forwarding.BrokerGroupSelector;
+import io.argosy.server.forwarding.RequestOwnerGroupResolver;
 import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.ClientListenerFactory;
 import io.argosy.server.listener.ClientPortTls;
@@ -62,7 +62,7 @@ public final class NameServerClientListener implements AutoCloseable {
      * @param namespaces supplies the client namespaces that the cluster isolates
      * @param retries looks up the custom retry policy of a consumer group
      * @param accessOn whether access control is enabled, in which case brokers must authorize route queries
-     * @param classic whether remoting clients are also accepted
+     * @param remoting whether remoting clients are also accepted
      * @throws IOException if the address cannot be bound
      */
     public static NameServerClientListener start(
@@ -73,7 +73,7 @@ public final class NameServerClientListener implements AutoCloseable {
             Supplier<Namespaces> namespaces,
             Function<String, Optional<GroupRetries>> retries,
             BooleanSupplier accessOn,
-            boolean classic,
+            boolean remoting,
             InstantSource clock,
             LongSupplier nanoClock)
             throws IOException {
@@ -104,7 +104,7 @@ public final class NameServerClientListener implements AutoCloseable {
                             }
                         },
                         telemetry);
-        Optional<NonGrpcProtocol> second = classic
+        Optional<NonGrpcProtocol> second = remoting
                 ? Optional.of(new RemotingDispatcher(
                         new RemotingDispatcher.Dependencies(
                                 List.of(messaging),
@@ -143,7 +143,7 @@ public final class NameServerClientListener implements AutoCloseable {
     }
 
     private static void forward(IncomingCall call, RouteSource routes, Consumer<RouteSource.BrokerGroup> onward) {
-        BrokerGroupSelector.of(call)
+        RequestOwnerGroupResolver.of(call)
                 .in(routes)
                 .ifPresentOrElse(
                         onward,

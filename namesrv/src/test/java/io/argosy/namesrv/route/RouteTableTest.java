@@ -2,7 +2,7 @@ package io.argosy.namesrv.route;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.namesrv.route.GroupRoute.ReplicaRoute;
+import io.argosy.namesrv.route.BrokerGroupRoute.ReplicaRoute;
 import io.argosy.namesrv.route.RegistrationResult.Accepted;
 import io.argosy.namesrv.route.RegistrationResult.FullStateRequired;
 import io.argosy.namesrv.route.RegistrationResult.Rejected;
@@ -38,7 +38,7 @@ final class RouteTableTest {
         assertThat(leader.full(state(2, leads(7, 2), 3, "orders", "bills"), nowNanos))
                 .isEqualTo(new Accepted());
 
-        GroupRoute group = onlyGroup();
+        BrokerGroupRoute group = onlyGroup();
         assertThat(group.leader()).contains(2);
         assertThat(group.term()).isEqualTo(7);
         assertThat(connected(group)).containsExactly(false, true, false);
@@ -87,8 +87,8 @@ final class RouteTableTest {
         lagging.full(state(2, follows(7), 3, "orders"), nowNanos);
 
         assertThat(table.groups()).isEmpty();
-        assertThat(table.refused()).isEmpty();
-        table.open().full(state(1, new GroupFencingToken("g1", RECREATED, 0, 1, Optional.of(1)), 0), nowNanos);
+        assertThat(table.rejected()).isEmpty();
+        table.open().full(state(1, new RegistrationFencingToken("g1", RECREATED, 0, 1, Optional.of(1)), 0), nowNanos);
         leader.gone(state(1, leads(7, 1), 5));
         assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED);
     }
@@ -254,7 +254,7 @@ final class RouteTableTest {
         RegistrationSession old = table.open();
         RegistrationSession recreated = table.open();
         old.full(state(1, leads(70, 1), 9, "orders"), nowNanos);
-        GroupFencingToken newborn = new GroupFencingToken("g1", RECREATED, 0, 1, Optional.of(1));
+        RegistrationFencingToken newborn = new RegistrationFencingToken("g1", RECREATED, 0, 1, Optional.of(1));
 
         assertThat(recreated.full(state(1, newborn, 1, "fresh"), nowNanos)).isInstanceOf(Rejected.class);
         assertThat(onlyGroup().groupUuid()).isEqualTo(GROUP);
@@ -275,7 +275,7 @@ final class RouteTableTest {
         former.full(state(1, leads(70, 1), 9, "lost"), nowNanos);
 
         RegistrationResult verdict = recovered.full(
-                state(2, new GroupFencingToken("g1", GROUP, 1, 3, Optional.of(2)), 8, "orders"), nowNanos);
+                state(2, new RegistrationFencingToken("g1", GROUP, 1, 3, Optional.of(2)), 8, "orders"), nowNanos);
 
         assertThat(verdict).isEqualTo(new Accepted());
         assertThat(onlyGroup().leader()).contains(2);
@@ -354,35 +354,35 @@ final class RouteTableTest {
 
     @Test
     void topicOnTwoGroupsHasTwoPlacesInOrderOfTheirNames() {
-        GroupFencingToken other = new GroupFencingToken("g0", RECREATED, 0, 1, Optional.of(1));
+        RegistrationFencingToken other = new RegistrationFencingToken("g0", RECREATED, 0, 1, Optional.of(1));
         table.open().full(state(1, leads(7, 1), 1, "orders"), nowNanos);
         table.open().full(state(1, other, 1, "orders"), nowNanos);
 
         assertThat(table.placements("orders"))
                 .extracting(TopicPlacement::group)
-                .extracting(GroupRoute::name)
+                .extracting(BrokerGroupRoute::name)
                 .containsExactly("g0", "g1");
     }
 
-    private GroupRoute onlyGroup() {
+    private BrokerGroupRoute onlyGroup() {
         assertThat(table.groups()).hasSize(1);
         return table.groups().get(0);
     }
 
-    private static List<Boolean> connected(GroupRoute group) {
+    private static List<Boolean> connected(BrokerGroupRoute group) {
         return group.replicas().stream().map(ReplicaRoute::connected).toList();
     }
 
-    private static GroupFencingToken leads(long term, int replicaId) {
-        return new GroupFencingToken("g1", GROUP, 0, term, Optional.of(replicaId));
+    private static RegistrationFencingToken leads(long term, int replicaId) {
+        return new RegistrationFencingToken("g1", GROUP, 0, term, Optional.of(replicaId));
     }
 
-    private static GroupFencingToken follows(long term) {
-        return new GroupFencingToken("g1", GROUP, 0, term, Optional.empty());
+    private static RegistrationFencingToken follows(long term) {
+        return new RegistrationFencingToken("g1", GROUP, 0, term, Optional.empty());
     }
 
     private static ReplicaRegistration state(
-            int replicaId, GroupFencingToken fence, long topicsVersion, String... topics) {
+            int replicaId, RegistrationFencingToken fence, long topicsVersion, String... topics) {
         return new ReplicaRegistration(
                 replicaId,
                 fence,

@@ -2,7 +2,7 @@ package io.argosy.namesrv.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.namesrv.route.GroupFencingToken;
+import io.argosy.namesrv.route.RegistrationFencingToken;
 import io.argosy.namesrv.route.ReplicaRegistration;
 import io.argosy.namesrv.route.RouteTable;
 import io.argosy.namesrv.route.RouteTableSource;
@@ -193,7 +193,7 @@ final class NameServerClientListenerTest {
                 .full(
                         new ReplicaRegistration(
                                 2,
-                                new GroupFencingToken("g1", new UUID(1, 1), 0, 7, Optional.of(2)),
+                                new RegistrationFencingToken("g1", new UUID(1, 1), 0, 7, Optional.of(2)),
                                 IntStream.rangeClosed(1, 3)
                                         .mapToObj(id -> ReplicaAddress.newBuilder()
                                                 .setReplicaId(id)

@@ -31,7 +31,7 @@ final class LogReplicator {
     private final MissingDataTracker missing;
     private final AdaptiveElectionTimeout timeouts;
     private PeerProgress[] peers = new PeerProgress[0];
-    private Quorum quorum = new Quorum(1);
+    private QuorumIndexCalculator quorum = new QuorumIndexCalculator(1);
     private boolean selfVotes;
 
     private List<LogRead> logReads = new ArrayList<>();
@@ -91,7 +91,7 @@ final class LogReplicator {
         for (PeerProgress peer : peers) {
             voters += peer.voter ? 1 : 0;
         }
-        quorum = new Quorum(Math.max(1, voters));
+        quorum = new QuorumIndexCalculator(Math.max(1, voters));
         sendDue = true;
     }
 
@@ -219,21 +219,21 @@ final class LogReplicator {
 
     /** Handles a rejected append. Ignores stale rejections, and never advances the match index (R19). */
     private void onRejected(PeerProgress peer, AppendResponse m, long nowNanos) {
-        long refused = m.index();
-        if (refused < peer.matchIndex || peer.state == ReplicationState.SNAPSHOT) {
+        long rejected = m.index();
+        if (rejected < peer.matchIndex || peer.state == ReplicationState.SNAPSHOT) {
             return;
         }
-        if (refused == peer.matchIndex && refused > 0) {
+        if (rejected == peer.matchIndex && rejected > 0) {
             if (peer.matchConfirmed) {
                 return;
             }
             // The first response on a new stream shows that the peer has lost acknowledged entries: its directory was
             // restored from a backup, or it lost power with asynchronous flush. Reset its progress.
             peer.matchIndex = 0;
-        } else if (peer.state == ReplicationState.PROBE && refused != peer.nextIndex - 1) {
+        } else if (peer.state == ReplicationState.PROBE && rejected != peer.nextIndex - 1) {
             return;
         }
-        long hint = Math.max(Math.min(m.hintIndex(), refused - 1), peer.matchIndex);
+        long hint = Math.max(Math.min(m.hintIndex(), rejected - 1), peer.matchIndex);
         if (hint < log.firstIndex() - 1) {
             peer.probe(hint + 1, nowNanos);
             enterSnapshot(peer);

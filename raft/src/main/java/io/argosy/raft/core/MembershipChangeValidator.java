@@ -1,9 +1,9 @@
 package io.argosy.raft.core;
 
-import io.argosy.raft.ChangeRejection;
-import io.argosy.raft.ChangeRejection.Reason;
 import io.argosy.raft.Membership;
 import io.argosy.raft.MembershipChange;
+import io.argosy.raft.RaftAdminRejection;
+import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.PeerProgress.ReplicationState;
@@ -38,7 +38,7 @@ final class MembershipChangeValidator {
     sealed interface ValidationResult {
         record Allowed(Membership next) implements ValidationResult {}
 
-        record Denied(ChangeRejection why) implements ValidationResult {}
+        record Denied(RaftAdminRejection why) implements ValidationResult {}
     }
 
     ValidationResult validate(MembershipChange change, Membership now, long nowNanos) {
@@ -173,10 +173,10 @@ final class MembershipChangeValidator {
                                 + ": start the others, or first remove the replicas that are permanently lost");
     }
 
-    private static ValidationResult denyLastCopy(ReplicaId hollow, ReplicaId removed) {
+    private static ValidationResult denyLastCopy(ReplicaId backfilling, ReplicaId removed) {
         return deny(
                 Reason.HOLLOW,
-                "replica " + hollow + " is still backfilling older messages, and replica " + removed
+                "replica " + backfilling + " is still backfilling older messages, and replica " + removed
                         + " may have the last copy: wait until the backfill has finished");
     }
 
@@ -189,6 +189,6 @@ final class MembershipChangeValidator {
     }
 
     private static ValidationResult deny(Reason reason, String text) {
-        return new ValidationResult.Denied(new ChangeRejection(reason, text));
+        return new ValidationResult.Denied(new RaftAdminRejection(reason, text));
     }
 }

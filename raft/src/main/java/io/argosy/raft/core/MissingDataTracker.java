@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 final class MissingDataTracker {
 
     /** The ranges of log entries that are corrupt or missing on the local disk, in ascending order. */
-    private List<LostEntryRange> damaged = List.of();
+    private List<LostEntryRange> corrupt = List.of();
     /** The index from which the log has no trimmed or corrupt entries. */
     private long completeFrom;
     /** The lowest log index whose entry the state machine still needs to read. */
@@ -31,17 +31,17 @@ final class MissingDataTracker {
      *
      * @param durableIndex the last index on disk; corruption reported beyond it predates a truncation and is ignored
      */
-    boolean damaged(List<LostEntryRange> ranges, long durableIndex) {
-        List<LostEntryRange> before = damaged;
-        damaged = cut(ranges, durableIndex + 1);
+    boolean corrupt(List<LostEntryRange> ranges, long durableIndex) {
+        List<LostEntryRange> before = corrupt;
+        corrupt = cut(ranges, durableIndex + 1);
         if (stoppedByLoss && neededSnapshot.isPresent() && !isLost(neededSnapshot.getAsLong())) {
             neededSnapshot = OptionalLong.empty(); // The entry was repaired from a peer.
         }
-        return !damaged.equals(before);
+        return !corrupt.equals(before);
     }
 
-    List<LostEntryRange> damaged() {
-        return damaged;
+    List<LostEntryRange> corrupt() {
+        return corrupt;
     }
 
     /**
@@ -49,11 +49,11 @@ final class MissingDataTracker {
      * had corrupt entries before and has none now.
      */
     boolean truncateFrom(long index) {
-        if (damaged.isEmpty()) {
+        if (corrupt.isEmpty()) {
             return false;
         }
-        damaged = cut(damaged, index);
-        return damaged.isEmpty();
+        corrupt = cut(corrupt, index);
+        return corrupt.isEmpty();
     }
 
     private static List<LostEntryRange> cut(List<LostEntryRange> ranges, long index) {
@@ -69,7 +69,7 @@ final class MissingDataTracker {
 
     /** Returns the index of the first lost entry after the index, or 0 if there is none. */
     long firstLostAfter(long index) {
-        for (LostEntryRange range : damaged) {
+        for (LostEntryRange range : corrupt) {
             if (range.to() > index) {
                 return Math.max(range.from(), index + 1);
             }
@@ -82,7 +82,7 @@ final class MissingDataTracker {
      * there is none.
      */
     long firstUnknownAfter(long index) {
-        for (LostEntryRange range : damaged) {
+        for (LostEntryRange range : corrupt) {
             if (range.to() > index && !range.termsKnown()) {
                 return Math.max(range.from(), index + 1);
             }
@@ -96,7 +96,7 @@ final class MissingDataTracker {
 
     /** Returns whether the entry is corrupt or missing, and its term is also unknown. */
     boolean isUnknown(long index) {
-        for (LostEntryRange range : damaged) {
+        for (LostEntryRange range : corrupt) {
             if (range.from() <= index && index <= range.to()) {
                 return !range.termsKnown();
             }
@@ -107,7 +107,7 @@ final class MissingDataTracker {
     /** Returns the first index after the given one whose term is known. */
     long firstKnownAfter(long index) {
         long next = index + 1;
-        for (LostEntryRange range : damaged) {
+        for (LostEntryRange range : corrupt) {
             if (range.from() <= next && next <= range.to() && !range.termsKnown()) {
                 next = range.to() + 1;
             }
@@ -117,7 +117,7 @@ final class MissingDataTracker {
 
     /** Returns whether the entry is corrupt and may be a torn write that never became durable on this disk. */
     boolean isDoubtful(long index) {
-        for (LostEntryRange range : damaged) {
+        for (LostEntryRange range : corrupt) {
             if (range.from() <= index && index <= range.to()) {
                 return range.doubtful();
             }
@@ -126,7 +126,7 @@ final class MissingDataTracker {
     }
 
     boolean isIntact() {
-        return damaged.isEmpty();
+        return corrupt.isEmpty();
     }
 
     /**

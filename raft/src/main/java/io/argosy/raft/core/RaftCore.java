@@ -1,17 +1,17 @@
 package io.argosy.raft.core;
 
-import io.argosy.raft.ChangeRejection;
-import io.argosy.raft.ChangeRejection.Reason;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.MembershipChange;
+import io.argosy.raft.RaftAdminRejection;
+import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.RoleChange;
-import io.argosy.raft.core.ElectionLogBounds.LostTermGap;
+import io.argosy.raft.core.LostEntryElectionBounds.LostTermGap;
 import io.argosy.raft.core.RaftMessage.AppendRequest;
 import io.argosy.raft.core.RaftMessage.AppendResponse;
 import io.argosy.raft.core.RaftMessage.Heartbeat;
@@ -57,7 +57,7 @@ public final class RaftCore {
     private final RaftOutbox outbox = new RaftOutbox();
     private final ReadIndexQueue reads = new ReadIndexQueue();
     private final MissingDataTracker missing = new MissingDataTracker();
-    private final ElectionLogBounds held;
+    private final LostEntryElectionBounds held;
     private final TreeMap<ReplicaId, Long> openSessions = new TreeMap<>();
     private final LogReplicator replicator;
     private final CatchUpTracker catchUp = new CatchUpTracker();
@@ -140,7 +140,7 @@ public final class RaftCore {
         this.durability = new DurabilityTracker(restored.hardState(), restored.lastIndex());
         this.term = restored.hardState().term();
         this.votedFor = restored.hardState().votedFor();
-        this.held = new ElectionLogBounds(log, durability, missing, restored.hardState());
+        this.held = new LostEntryElectionBounds(log, durability, missing, restored.hardState());
         this.handedHardState = restored.hardState();
         this.commitIndex = restored.appliedIndex();
         this.lastApplied = restored.appliedIndex();
@@ -416,11 +416,11 @@ public final class RaftCore {
      *
      * @param ranges the corrupt or missing ranges, in ascending order
      */
-    public void damaged(List<LostEntryRange> ranges) {
+    public void corrupt(List<LostEntryRange> ranges) {
         if (missing.installing()) {
             return; // The log is being replaced. Remaining corruption is reported again.
         }
-        if (missing.damaged(ranges, durability.durableIndex())) {
+        if (missing.corrupt(ranges, durability.durableIndex())) {
             electable(missing.isIntact());
             if (role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE) {
                 stepDown(); // It campaigned with a log that it no longer has.
@@ -522,7 +522,7 @@ public final class RaftCore {
             throw new InvariantViolation("installed a snapshot of index " + index + " at commit index " + commitIndex);
         }
         missing.installed();
-        missing.damaged(List.of(), index);
+        missing.corrupt(List.of(), index);
         electable = true;
         log.resetAfter(index, snapshotTerm);
         verifiedIndex = Math.min(verifiedIndex, index);
@@ -547,7 +547,7 @@ public final class RaftCore {
     /**
      * Reports that corrupt entries may have been repaired from a peer. While committed entries were unreadable, their
      * terms were guessed and any memberships in them were unknown; this call corrects both. Must be called before
-     * {@link #damaged}, which may make this replica electable.
+     * {@link #corrupt}, which may make this replica electable.
      */
     public void repaired(List<TermStart> terms, List<IndexedMembership> memberships) {
         if (missing.installing()) {
@@ -610,9 +610,9 @@ public final class RaftCore {
      * Starts a membership change, which takes effect immediately and is complete when its entry is committed. Rejects a
      * change that would risk safety (R49, R50), the quorum, or the last copy of an entry.
      */
-    public ChangeDecision changeMembership(MembershipChange change, long nowNanos) {
-        ChangeDecision judged = validate(change, nowNanos);
-        if (!(judged instanceof ChangeDecision.Allowed allowed)) {
+    public RaftAdminDecision changeMembership(MembershipChange change, long nowNanos) {
+        RaftAdminDecision judged = validate(change, nowNanos);
+        if (!(judged instanceof RaftAdminDecision.Allowed allowed)) {
             return judged;
         }
         Membership next = allowed.next();
@@ -620,17 +620,17 @@ public final class RaftCore {
         log.append(LogEntry.of(index, term, EntryType.CONFIG, next.encode()));
         configs.append(index, next);
         reconfigure();
-        return new ChangeDecision.Appended(index, term);
+        return new RaftAdminDecision.Appended(index, term);
     }
 
     /**
-     * Validates a change like {@link #changeMembership}, but changes nothing and returns {@link ChangeDecision.Allowed} on
+     * Validates a change like {@link #changeMembership}, but changes nothing and returns {@link RaftAdminDecision.Allowed} on
      * success. When validating its own removal, the leader does not count itself toward the quorum.
      */
-    public ChangeDecision validate(MembershipChange change, long nowNanos) {
+    public RaftAdminDecision validate(MembershipChange change, long nowNanos) {
         readClock(nowNanos);
         if (role != RaftRole.LEADER) {
-            return new ChangeDecision.NotLeader(leader);
+            return new RaftAdminDecision.NotLeader(leader);
         }
         if (commitIndex < termFirstIndex) {
             return rejected(Reason.TERM_NOT_OPEN, "the leader has not committed anything in its term yet: try again");
@@ -647,9 +647,9 @@ public final class RaftCore {
         Membership now = configs.current().orElseThrow().membership();
         MembershipChangeValidator.ValidationResult judged = changeRules.validate(change, now, this.nowNanos);
         if (judged instanceof MembershipChangeValidator.ValidationResult.Denied denied) {
-            return new ChangeDecision.Rejected(denied.why());
+            return new RaftAdminDecision.Rejected(denied.why());
         }
-        return new ChangeDecision.Allowed(((MembershipChangeValidator.ValidationResult.Allowed) judged).next());
+        return new RaftAdminDecision.Allowed(((MembershipChangeValidator.ValidationResult.Allowed) judged).next());
     }
 
     /**
@@ -658,10 +658,10 @@ public final class RaftCore {
      *
      * @param to the target, or empty to select the best voter
      */
-    public ChangeDecision transferLeadership(Optional<ReplicaId> to, long nowNanos) {
+    public RaftAdminDecision transferLeadership(Optional<ReplicaId> to, long nowNanos) {
         readClock(nowNanos);
         if (role != RaftRole.LEADER) {
-            return new ChangeDecision.NotLeader(leader);
+            return new RaftAdminDecision.NotLeader(leader);
         }
         if (transfer.isPresent()) {
             return rejected(
@@ -687,17 +687,17 @@ public final class RaftCore {
                     Reason.UNKNOWN_REPLICA,
                     "the group has no replica " + target.get() + ": 'argosy raft status' lists its replicas");
         }
-        Optional<ChangeRejection> unfit =
+        Optional<RaftAdminRejection> unfit =
                 successors.checkEligible(replicator.peers()[position], commitIndex, this.nowNanos);
         if (unfit.isPresent()) {
-            return new ChangeDecision.Rejected(unfit.get());
+            return new RaftAdminDecision.Rejected(unfit.get());
         }
         beginTransfer(target.get());
-        return new ChangeDecision.TransferStarted(target.get());
+        return new RaftAdminDecision.TransferStarted(target.get());
     }
 
-    private static ChangeDecision rejected(Reason reason, String text) {
-        return new ChangeDecision.Rejected(new ChangeRejection(reason, text));
+    private static RaftAdminDecision rejected(Reason reason, String text) {
+        return new RaftAdminDecision.Rejected(new RaftAdminRejection(reason, text));
     }
 
     // --------------------------------------------------------------------------------------------------- effects
@@ -780,7 +780,7 @@ public final class RaftCore {
                 + ".." + log.lastIndex() + " lastTerm=" + log.lastTerm() + " tailFirst=" + log.tailFirst()
                 + " durableIndex=" + durability.durableIndex() + " commitIndex=" + commitIndex + " handedApplyIndex="
                 + handedApplyIndex + " lastApplied=" + lastApplied + " termFirstIndex=" + termFirstIndex
-                + " electable=" + electable + " reached=" + held.reached() + " lost=" + missing.damaged()
+                + " electable=" + electable + " reached=" + held.reached() + " lost=" + missing.corrupt()
                 + " diskSlow="
                 + disk.isSlow() + " diskFull=" + disk.isFull() + " installing=" + missing.installing()
                 + " transfer=" + transferTarget() + " membership=" + configs.current();
@@ -929,9 +929,9 @@ public final class RaftCore {
             startElection(false);
             return;
         }
-        boolean hollow = missing.letsOthersLead(nowNanos, 2 * config.electionMaxNanos());
+        boolean backfilling = missing.letsOthersLead(nowNanos, 2 * config.electionMaxNanos());
         LogEnd end = held.offeredEnd(commitIndex);
-        requestVotes(new VoteRequest(term + 1, end.index(), end.term(), true, false, retriesFast(), hollow));
+        requestVotes(new VoteRequest(term + 1, end.index(), end.term(), true, false, retriesFast(), backfilling));
     }
 
     /** Sends the request to all voters. A real vote request waits until the term and the own vote are durable (R1). */
@@ -1098,7 +1098,7 @@ public final class RaftCore {
             if (candidateLogIsBehind(m)) {
                 reject(from, m, reasonWhyBehind(m));
                 campaignInsteadOf(m);
-            } else if (m.hollow() && leadsBetterThan(m)) {
+            } else if (m.backfilling() && leadsBetterThan(m)) {
                 reject(from, m, VoteRejection.CANDIDATE_HOLLOW);
                 if (role == RaftRole.FOLLOWER) {
                     campaign();
@@ -1152,8 +1152,8 @@ public final class RaftCore {
                 && current.get().membership().isRetired(candidate);
     }
 
-    private void reject(ReplicaId to, VoteRequest m, VoteRejection refusal) {
-        whenTermIsDurable(to, new VoteResponse(term, false, m.preVote(), refusal));
+    private void reject(ReplicaId to, VoteRequest m, VoteRejection rejection) {
+        whenTermIsDurable(to, new VoteResponse(term, false, m.preVote(), rejection));
     }
 
     /** Returns whether the candidate's log is less up to date than this replica's (Raft paper, section 5.4.1). */
@@ -1191,7 +1191,7 @@ public final class RaftCore {
             // A higher term makes this replica follow; it is never a grant (R7).
             if (m.term() > term) {
                 becomeFollower(m.term(), Optional.empty());
-            } else if (m.refusal() == VoteRejection.LOST_MORE) {
+            } else if (m.rejection() == VoteRejection.LOST_MORE) {
                 onLostMore(from, m);
             }
             return;
@@ -1372,13 +1372,13 @@ public final class RaftCore {
         hint = Math.max(gap.before(hint), Math.min(commitIndex, prev - 1));
         long hintTerm = log.isUnknownFront(hint) ? m.term() : log.termAt(hint);
         held.recordRejection(m.session(), prev);
-        AppendResponse refusal =
+        AppendResponse rejection =
                 new AppendResponse(term, m.session(), true, prev, hintTerm, hint, lastApplied, disk.isSlowOrFull());
         if (m.acknowledged()) {
             rememberLoss(from, new LogEnd(m.prevTerm(), prev));
-            outbox.afterDurable(from, refusal);
+            outbox.afterDurable(from, rejection);
         } else {
-            whenTermIsDurable(from, refusal);
+            whenTermIsDurable(from, rejection);
         }
     }
 

@@ -15,7 +15,7 @@ public sealed interface RaftMessage {
      * @param transfer whether this is a leadership transfer, in which case voters grant votes even if the leader is
      *     alive (R13)
      * @param leaderLost whether the candidate knows that the leader's process has died
-     * @param hollow whether this is a pre-vote of a replica that is still fetching older log entries. An eligible voter
+     * @param backfilling whether this is a pre-vote of a replica that is still fetching older log entries. An eligible voter
      *     with a complete log should then campaign instead (D2)
      * @param givesUp whether voters must give up corrupt entries that the candidate lacks. It is set once every voter
      *     has responded in this term, and none has a usable entry that the candidate lacks
@@ -27,7 +27,7 @@ public sealed interface RaftMessage {
             boolean preVote,
             boolean transfer,
             boolean leaderLost,
-            boolean hollow,
+            boolean backfilling,
             boolean givesUp)
             implements RaftMessage {
 
@@ -42,8 +42,8 @@ public sealed interface RaftMessage {
                 boolean preVote,
                 boolean transfer,
                 boolean leaderLost,
-                boolean hollow) {
-            this(term, lastIndex, lastTerm, preVote, transfer, leaderLost, hollow, false);
+                boolean backfilling) {
+            this(term, lastIndex, lastTerm, preVote, transfer, leaderLost, backfilling, false);
         }
 
         LogEnd end() {
@@ -51,7 +51,7 @@ public sealed interface RaftMessage {
         }
     }
 
-    record VoteResponse(long term, boolean granted, boolean preVote, VoteRejection refusal) implements RaftMessage {}
+    record VoteResponse(long term, boolean granted, boolean preVote, VoteRejection rejection) implements RaftMessage {}
 
     /** The reason why a vote was not granted. These values are shown to operators. */
     enum VoteRejection {

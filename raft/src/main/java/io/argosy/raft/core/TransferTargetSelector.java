@@ -1,7 +1,7 @@
 package io.argosy.raft.core;
 
-import io.argosy.raft.ChangeRejection;
-import io.argosy.raft.ChangeRejection.Reason;
+import io.argosy.raft.RaftAdminRejection;
+import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.core.PeerProgress.ReplicationState;
 import java.util.Comparator;
 import java.util.Optional;
@@ -40,7 +40,7 @@ final class TransferTargetSelector {
                         .thenComparing(peer -> peer.id, Comparator.reverseOrder()));
     }
 
-    Optional<ChangeRejection> checkEligible(PeerProgress peer, long commitIndex, long nowNanos) {
+    Optional<RaftAdminRejection> checkEligible(PeerProgress peer, long commitIndex, long nowNanos) {
         String name = "replica " + peer.id;
         if (!peer.voter) {
             return forbid(
@@ -81,7 +81,7 @@ final class TransferTargetSelector {
         return Optional.empty();
     }
 
-    private static Optional<ChangeRejection> forbid(Reason reason, String text) {
-        return Optional.of(new ChangeRejection(reason, text));
+    private static Optional<RaftAdminRejection> forbid(Reason reason, String text) {
+        return Optional.of(new RaftAdminRejection(reason, text));
     }
 }

@@ -1,7 +1,7 @@
 package io.argosy.raft.node;
 
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -11,16 +11,16 @@ interface BulkFetchClient {
     /** Handles a response on the bulk transfer thread. */
     @FunctionalInterface
     interface ResponseHandler {
-        void receive(BulkTransfer.Response answer) throws IOException;
+        void receive(BulkTransferMessages.Response answer) throws IOException;
     }
 
     /** Handles a response on the bulk transfer thread. The argument is empty if the request failed. */
     @FunctionalInterface
     interface CompletionHandler {
-        void receive(Optional<BulkTransfer.Response> answer) throws IOException;
+        void receive(Optional<BulkTransferMessages.Response> answer) throws IOException;
     }
 
-    void send(ReplicaId peer, BulkTransfer.Request request, CompletionHandler receiver);
+    void send(ReplicaId peer, BulkTransferMessages.Request request, CompletionHandler receiver);
 
     long nowNanos();
 }

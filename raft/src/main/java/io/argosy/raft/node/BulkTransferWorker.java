@@ -8,7 +8,7 @@ import io.argosy.raft.StateMachine;
 import io.argosy.raft.storage.DiskFullException;
 import io.argosy.raft.storage.ReplicaStore;
 import io.argosy.raft.storage.SnapshotManifest;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import io.argosy.raft.transport.PeerTransport;
 import java.io.IOException;
 import java.util.Optional;
@@ -79,12 +79,12 @@ final class BulkTransferWorker implements SteppedWorker {
     // ---------------------------------------------------------------------------------------------- for any thread
 
     /** Queues a peer's request for snapshot or log data. */
-    CompletableFuture<BulkTransfer.Response> serve(ReplicaId from, BulkTransfer.Request request) {
+    CompletableFuture<BulkTransferMessages.Response> serve(ReplicaId from, BulkTransferMessages.Request request) {
         if (stopped || tasks.size() > TASKS_MAX) {
-            return CompletableFuture.completedFuture(
-                    new BulkTransfer.Rejected(BulkTransfer.Reason.LATER, "too many requests are queued"));
+            return CompletableFuture.completedFuture(new BulkTransferMessages.Rejected(
+                    BulkTransferMessages.Reason.LATER, "too many requests are queued"));
         }
-        CompletableFuture<BulkTransfer.Response> answer = new CompletableFuture<>();
+        CompletableFuture<BulkTransferMessages.Response> answer = new CompletableFuture<>();
         post(() -> answer.complete(answer(from, request)));
         return answer;
     }
@@ -193,15 +193,15 @@ final class BulkTransferWorker implements SteppedWorker {
         }
     }
 
-    private BulkTransfer.Response answer(ReplicaId from, BulkTransfer.Request request) {
+    private BulkTransferMessages.Response answer(ReplicaId from, BulkTransferMessages.Request request) {
         long now = nanoClock.getAsLong();
-        if (request instanceof BulkTransfer.OpenSnapshot) {
+        if (request instanceof BulkTransferMessages.OpenSnapshot) {
             return source.open(now);
         }
-        if (request instanceof BulkTransfer.ReadSnapshot read) {
+        if (request instanceof BulkTransferMessages.ReadSnapshot read) {
             return source.read(read, now);
         }
-        if (request instanceof BulkTransfer.ReadLog read) {
+        if (request instanceof BulkTransferMessages.ReadLog read) {
             return logSource.read(read);
         }
         throw new AssertionError(from + " asked " + request);
@@ -209,7 +209,7 @@ final class BulkTransferWorker implements SteppedWorker {
 
     private final class TransportFetchClient implements BulkFetchClient {
         @Override
-        public void send(ReplicaId peer, BulkTransfer.Request request, CompletionHandler receiver) {
+        public void send(ReplicaId peer, BulkTransferMessages.Request request, CompletionHandler receiver) {
             var unused = transport.bulk(peer, request).whenComplete((answer, failure) -> {
                 if (failure != null) {
                     log.debug("bulk call failed peer={} request={} reason={}", peer, request, failure.toString());

@@ -49,7 +49,7 @@ final class DiskScrubber {
     private long finished;
     private long doneBytes;
     private long totalBytes;
-    private long damaged;
+    private long corrupt;
     private long repaired;
     /**
      * The corrupt entry ranges that are not repaired yet. They are remembered so that the statistics count each only
@@ -167,7 +167,7 @@ final class DiskScrubber {
             change.accept(() -> renewed.addAll(store.repairMetadata(reading.badIndexes())), () -> {
                 if (!renewed.isEmpty()) {
                     log.warn("corrupt files were rewritten files={}", renewed);
-                    damaged += renewed.size();
+                    corrupt += renewed.size();
                     repaired += renewed.size();
                 }
                 phase = Phase.STATE;
@@ -184,7 +184,7 @@ final class DiskScrubber {
                     "scrub finished bytes={} seconds={} damaged={} repaired={}",
                     totalBytes,
                     (nowNanos - begunNanos) / 1_000_000_000,
-                    damaged,
+                    corrupt,
                     repaired);
             end(nowNanos);
             return;
@@ -195,7 +195,7 @@ final class DiskScrubber {
         doneBytes = Math.min(totalBytes, doneBytes + file.sizeBytes());
         Optional<String> problem = file.problem();
         if (problem.isPresent() && stateDamage.put(file.name(), problem.get()) == null) {
-            damaged++;
+            corrupt++;
             log.error("a state file is corrupt file={} detail={}", file.name(), problem.get());
         }
     }
@@ -242,7 +242,7 @@ final class DiskScrubber {
         List<String> wornBefore = degraded;
         long more = now.stream().filter(d -> !overlaps(before, d)).count()
                 + wornNow.stream().filter(w -> !wornBefore.contains(w)).count();
-        damaged += more;
+        corrupt += more;
         repaired += before.stream().filter(d -> !overlaps(now, d)).count()
                 + wornBefore.stream().filter(w -> !wornNow.contains(w)).count();
         counted = now;
@@ -263,6 +263,6 @@ final class DiskScrubber {
                 .forEach(open::add);
         degraded.forEach(file -> open.add(file + ": a spare copy of its header or of an end mark"));
         stateDamage.forEach((name, problem) -> open.add(name + ": " + problem));
-        status = new ScrubStatus(phase != Phase.RESTING, finished, doneBytes, totalBytes, damaged, repaired, open);
+        status = new ScrubStatus(phase != Phase.RESTING, finished, doneBytes, totalBytes, corrupt, repaired, open);
     }
 }

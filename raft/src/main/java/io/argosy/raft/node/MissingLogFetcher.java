@@ -12,9 +12,9 @@ import io.argosy.raft.storage.DiskFullException;
 import io.argosy.raft.storage.RaftLog;
 import io.argosy.raft.storage.ReplacementSegment;
 import io.argosy.raft.storage.ReplicaStore;
-import io.argosy.raft.transport.BulkTransfer;
-import io.argosy.raft.transport.BulkTransfer.ReadLog;
-import io.argosy.raft.transport.BulkTransfer.Reason;
+import io.argosy.raft.transport.BulkTransferMessages;
+import io.argosy.raft.transport.BulkTransferMessages.ReadLog;
+import io.argosy.raft.transport.BulkTransferMessages.Reason;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -184,7 +184,7 @@ final class MissingLogFetcher {
             rewrite(file);
         } else if (isActiveCorrupt()) {
             phase = Phase.INSERTING;
-            replica.change(() -> unlessFull(store::sealDamaged), () -> {
+            replica.change(() -> unlessFull(store::sealCorrupt), () -> {
                 phase = Phase.IDLE;
                 later(isActiveCorrupt() ? RETRY_NANOS : 0);
             });
@@ -239,12 +239,12 @@ final class MissingLogFetcher {
      */
     private void fetchPrevTerm() {
         IndexRange range = wanted;
-        send(new ReadLog(range.from(), range.to(), BulkTransfer.PART_BYTES_MAX), first -> {
+        send(new ReadLog(range.from(), range.to(), BulkTransferMessages.PART_BYTES_MAX), first -> {
             if (first.entries().isEmpty() || !isCertain(first.entries().get(0), first.committedIndex())) {
                 nextSource(range.from(), "the peer's entry cannot be verified to be the same entry");
                 return;
             }
-            if (first.prevTerm() == BulkTransfer.LogChunk.TERM_UNKNOWN) {
+            if (first.prevTerm() == BulkTransferMessages.LogChunk.TERM_UNKNOWN) {
                 nextSource(range.from(), "the peer does not know the term of the preceding entry");
                 return;
             }
@@ -269,8 +269,8 @@ final class MissingLogFetcher {
                 nextSource(last, "the peer does not have this range of the log");
                 return;
             }
-            send(new ReadLog(from, last, BulkTransfer.PART_BYTES_MAX), first -> {
-                if (first.prevTerm() == BulkTransfer.LogChunk.TERM_UNKNOWN) {
+            send(new ReadLog(from, last, BulkTransferMessages.PART_BYTES_MAX), first -> {
+                if (first.prevTerm() == BulkTransferMessages.LogChunk.TERM_UNKNOWN) {
                     nextSource(last, "the peer does not know the term of the preceding entry");
                     return;
                 }
@@ -287,9 +287,9 @@ final class MissingLogFetcher {
             return;
         }
         long next = filling.nextIndex();
-        if (!prepending && !isDamaged(next)) {
+        if (!prepending && !isCorrupt(next)) {
             try {
-                List<LogEntry> own = raftLog.read(next, BulkTransfer.PART_BYTES_MAX);
+                List<LogEntry> own = raftLog.read(next, BulkTransferMessages.PART_BYTES_MAX);
                 filling.add(own);
                 pace.consume(sizeOf(own), calls.nowNanos());
                 return;
@@ -302,15 +302,15 @@ final class MissingLogFetcher {
                 return;
             }
         }
-        long last = prepending ? filling.range().to() : damagedTo(next);
-        send(new ReadLog(next, last, BulkTransfer.PART_BYTES_MAX), this::take);
+        long last = prepending ? filling.range().to() : corruptTo(next);
+        send(new ReadLog(next, last, BulkTransferMessages.PART_BYTES_MAX), this::take);
     }
 
-    private boolean isDamaged(long index) {
+    private boolean isCorrupt(long index) {
         return raftLog.damage().stream().anyMatch(d -> d.fromIndex() <= index && index <= d.toIndex());
     }
 
-    private long damagedTo(long index) {
+    private long corruptTo(long index) {
         long to = index;
         for (CorruptRange d : raftLog.damage()) {
             if (d.fromIndex() <= index && d.toIndex() >= to) {
@@ -320,7 +320,7 @@ final class MissingLogFetcher {
         return Math.min(to, patch.orElseThrow().range().to());
     }
 
-    private void take(BulkTransfer.LogChunk part) throws IOException {
+    private void take(BulkTransferMessages.LogChunk part) throws IOException {
         ReplacementSegment filling = patch.orElseThrow();
         int certain = 0;
         for (LogEntry entry : part.entries()) {
@@ -347,7 +347,7 @@ final class MissingLogFetcher {
 
     @FunctionalInterface
     private interface ChunkHandler {
-        void receive(BulkTransfer.LogChunk part) throws IOException;
+        void receive(BulkTransferMessages.LogChunk part) throws IOException;
     }
 
     private void send(ReadLog request, ChunkHandler receiver) {
@@ -363,15 +363,15 @@ final class MissingLogFetcher {
                 return; // Stale response: a snapshot has restarted the fetch.
             }
             phase = before;
-            if (answer.isPresent() && answer.get() instanceof BulkTransfer.LogChunk part) {
+            if (answer.isPresent() && answer.get() instanceof BulkTransferMessages.LogChunk part) {
                 pace.consume(sizeOf(part.entries()), calls.nowNanos());
                 receiver.receive(part);
             } else {
                 // Finding an older segment on a peer takes two requests. Count a failure of either against the same
                 // index.
                 long index = prepending && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
-                if (answer.isPresent() && answer.get() instanceof BulkTransfer.Rejected refused) {
-                    onRejected(index, refused.reason());
+                if (answer.isPresent() && answer.get() instanceof BulkTransferMessages.Rejected rejected) {
+                    onRejected(index, rejected.reason());
                 }
                 nextSource(index, answer.map(Object::toString).orElse("the request to the peer failed"));
             }

@@ -5,8 +5,8 @@ import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
 import io.argosy.raft.storage.RaftLog;
-import io.argosy.raft.transport.BulkTransfer;
-import io.argosy.raft.transport.BulkTransfer.Reason;
+import io.argosy.raft.transport.BulkTransferMessages;
+import io.argosy.raft.transport.BulkTransferMessages.Reason;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -33,29 +33,29 @@ final class PeerLogServer {
         this.damageFound = damageFound;
     }
 
-    BulkTransfer.Response read(BulkTransfer.ReadLog request) {
+    BulkTransferMessages.Response read(BulkTransferMessages.ReadLog request) {
         long from = request.fromIndex();
         // Get the commit index before reading: an entry that is uncommitted now may be replaced after the read.
         long committed = committedIndex.getAsLong();
         if (from > raftLog.lastIndex()) {
-            return new BulkTransfer.Rejected(Reason.NEVER_HAD, "the log ends at " + raftLog.lastIndex());
+            return new BulkTransferMessages.Rejected(Reason.NEVER_HAD, "the log ends at " + raftLog.lastIndex());
         }
         try {
             List<LogEntry> entries = raftLog.read(from, request.bytesMax());
             int wanted = (int) Math.min(entries.size(), request.toIndex() - from + 1);
-            return new BulkTransfer.LogChunk(
-                    raftLog.isPrevTermKnown(from) ? termAt(from - 1) : BulkTransfer.LogChunk.TERM_UNKNOWN,
+            return new BulkTransferMessages.LogChunk(
+                    raftLog.isPrevTermKnown(from) ? termAt(from - 1) : BulkTransferMessages.LogChunk.TERM_UNKNOWN,
                     raftLog.segmentStart(Math.min(request.toIndex(), raftLog.lastIndex())),
                     committed,
                     entries.subList(0, wanted));
         } catch (TrimmedException e) {
-            return new BulkTransfer.Rejected(Reason.TRIMMED, String.valueOf(e.getMessage()));
+            return new BulkTransferMessages.Rejected(Reason.TRIMMED, String.valueOf(e.getMessage()));
         } catch (CorruptEntryException e) {
             damageFound.run();
-            return new BulkTransfer.Rejected(Reason.DAMAGED, String.valueOf(e.getMessage()));
+            return new BulkTransferMessages.Rejected(Reason.DAMAGED, String.valueOf(e.getMessage()));
         } catch (IOException | IllegalArgumentException e) {
             log.warn("cannot read log for a peer request={}", request, e);
-            return new BulkTransfer.Rejected(Reason.LATER, String.valueOf(e.getMessage()));
+            return new BulkTransferMessages.Rejected(Reason.LATER, String.valueOf(e.getMessage()));
         }
     }
 

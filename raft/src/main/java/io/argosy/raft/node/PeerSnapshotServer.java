@@ -4,9 +4,9 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.storage.OutgoingSnapshot;
 import io.argosy.raft.storage.ReplicaStore;
-import io.argosy.raft.transport.BulkTransfer;
-import io.argosy.raft.transport.BulkTransfer.Reason;
-import io.argosy.raft.transport.BulkTransfer.Rejected;
+import io.argosy.raft.transport.BulkTransferMessages;
+import io.argosy.raft.transport.BulkTransferMessages.Reason;
+import io.argosy.raft.transport.BulkTransferMessages.Rejected;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -51,7 +51,7 @@ final class PeerSnapshotServer {
         return pinnedIndex;
     }
 
-    BulkTransfer.Response open(long nowNanos) {
+    BulkTransferMessages.Response open(long nowNanos) {
         if (current.isEmpty() || nowNanos - takenNanos > FRESH_NANOS) {
             drop();
             if (!store.log().damage().isEmpty()) {
@@ -73,7 +73,7 @@ final class PeerSnapshotServer {
             }
         }
         usedNanos = nowNanos;
-        return new BulkTransfer.OpenedSnapshot(
+        return new BulkTransferMessages.OpenedSnapshot(
                 id, current.orElseThrow().manifest().encode());
     }
 
@@ -97,14 +97,14 @@ final class PeerSnapshotServer {
         return true;
     }
 
-    BulkTransfer.Response read(BulkTransfer.ReadSnapshot request, long nowNanos) {
+    BulkTransferMessages.Response read(BulkTransferMessages.ReadSnapshot request, long nowNanos) {
         if (current.isEmpty() || request.snapshot() != id) {
             return new Rejected(Reason.GONE, "snapshot " + request.snapshot() + " no longer exists on this replica");
         }
         usedNanos = nowNanos;
         try {
             ByteBuffer bytes = current.get().read(request.file(), request.offset(), request.bytes());
-            return new BulkTransfer.SnapshotChunk(bytes, LogEntry.crcOf(bytes));
+            return new BulkTransferMessages.SnapshotChunk(bytes, LogEntry.crcOf(bytes));
         } catch (IllegalArgumentException e) {
             return new Rejected(Reason.GONE, String.valueOf(e.getMessage()));
         } catch (IOException e) {

@@ -1,11 +1,11 @@
 package io.argosy.raft.node;
 
-import io.argosy.raft.ChangeRejection;
-import io.argosy.raft.ChangeRejection.Reason;
+import io.argosy.raft.RaftAdminRejection;
+import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
-import io.argosy.raft.core.ChangeDecision;
+import io.argosy.raft.core.RaftAdminDecision;
 import io.argosy.raft.core.RaftCore;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,18 +31,18 @@ final class PendingAdminRequests {
         this.transferNanosMax = transferNanosMax;
     }
 
-    void begun(ChangeDecision decision, CompletableFuture<RaftAdminResult> answer, long nowNanos) {
-        if (decision instanceof ChangeDecision.Appended appended) {
+    void begun(RaftAdminDecision decision, CompletableFuture<RaftAdminResult> answer, long nowNanos) {
+        if (decision instanceof RaftAdminDecision.Appended appended) {
             changes.add(new PendingChange(appended.index(), appended.term(), answer));
-        } else if (decision instanceof ChangeDecision.TransferStarted handing) {
+        } else if (decision instanceof RaftAdminDecision.TransferStarted handing) {
             transfer.ifPresent(older -> older.answer.complete(new RaftAdminResult.Unknown()));
             transfer = Optional.of(new PendingTransfer(handing.target(), nowNanos + transferNanosMax, answer));
-        } else if (decision instanceof ChangeDecision.Allowed) {
+        } else if (decision instanceof RaftAdminDecision.Allowed) {
             answer.complete(new RaftAdminResult.Done());
-        } else if (decision instanceof ChangeDecision.NotLeader notLeader) {
+        } else if (decision instanceof RaftAdminDecision.NotLeader notLeader) {
             answer.complete(new RaftAdminResult.NotLeader(notLeader.leader()));
-        } else if (decision instanceof ChangeDecision.Rejected refused) {
-            answer.complete(new RaftAdminResult.Rejected(refused.why()));
+        } else if (decision instanceof RaftAdminDecision.Rejected rejected) {
+            answer.complete(new RaftAdminResult.Rejected(rejected.why()));
         } else {
             throw new AssertionError(decision);
         }
@@ -80,7 +80,7 @@ final class PendingAdminRequests {
             if (core.transferTarget().isPresent()) {
                 return false;
             }
-            begun.answer.complete(new RaftAdminResult.Rejected(new ChangeRejection(
+            begun.answer.complete(new RaftAdminResult.Rejected(new RaftAdminRejection(
                     Reason.NO_ANSWER,
                     "replica " + begun.target
                             + " did not take over within an election timeout, so the leader is unchanged: try again, or"
@@ -88,7 +88,7 @@ final class PendingAdminRequests {
         } else if (leader.filter(begun.target::equals).isPresent()) {
             begun.answer.complete(new RaftAdminResult.Done());
         } else if (leader.isPresent()) {
-            begun.answer.complete(new RaftAdminResult.Rejected(new ChangeRejection(
+            begun.answer.complete(new RaftAdminResult.Rejected(new RaftAdminRejection(
                     Reason.NO_ANSWER,
                     "replica " + leader.get() + " was elected instead of " + begun.target
                             + ": repeat the transfer if you need that replica as the leader")));

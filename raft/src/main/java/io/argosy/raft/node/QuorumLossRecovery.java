@@ -14,7 +14,7 @@ import io.argosy.raft.core.RestoredRaftState.TermStart;
 import io.argosy.raft.node.QuorumLossRecovery.PlanResult.RecoveryPlan;
 import io.argosy.raft.node.QuorumLossRecovery.PlanResult.Rejected;
 import io.argosy.raft.storage.Disk;
-import io.argosy.raft.storage.LocalStore;
+import io.argosy.raft.storage.DiskReplicaStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
 
     private final List<OpenStore> opened = new ArrayList<>();
 
-    private record OpenStore(LocalStore store, SurvivingReplica survivor) {}
+    private record OpenStore(DiskReplicaStore store, SurvivingReplica survivor) {}
 
     /**
      * The state found in the data directory of a surviving replica.
@@ -102,7 +102,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
                 if (!disk.exists(folder.resolve("identity"))) {
                     throw new IllegalArgumentException(folder + " is not the data directory of a replica");
                 }
-                LocalStore store = LocalStore.openStepped(disk, folder, storage, UUID::randomUUID);
+                DiskReplicaStore store = DiskReplicaStore.openStepped(disk, folder, storage, UUID::randomUUID);
                 try {
                     all.opened.add(new OpenStore(store, survivor(folder, store, applied.of(folder))));
                 } catch (IOException | RuntimeException e) {
@@ -117,7 +117,8 @@ public final class QuorumLossRecovery implements AutoCloseable {
         }
     }
 
-    private static SurvivingReplica survivor(Path folder, LocalStore store, long appliedIndex) throws IOException {
+    private static SurvivingReplica survivor(Path folder, DiskReplicaStore store, long appliedIndex)
+            throws IOException {
         RestoredRaftState restored =
                 store.restored(Math.max(appliedIndex, store.log().firstIndex() - 1));
         Membership membership = restored.membership()

@@ -1,9 +1,9 @@
 package io.argosy.raft.node;
 
-import io.argosy.raft.ChangeRejection;
-import io.argosy.raft.ChangeRejection.Reason;
 import io.argosy.raft.Membership;
 import io.argosy.raft.MembershipChange;
+import io.argosy.raft.RaftAdminRejection;
+import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
@@ -160,6 +160,6 @@ final class RaftAdminOperations implements AdminOperations {
     }
 
     private static CompletableFuture<RaftAdminResult> rejected(Reason reason, String text) {
-        return CompletableFuture.completedFuture(new RaftAdminResult.Rejected(new ChangeRejection(reason, text)));
+        return CompletableFuture.completedFuture(new RaftAdminResult.Rejected(new RaftAdminRejection(reason, text)));
     }
 }

@@ -208,8 +208,8 @@ public final class RaftServer implements RaftNode {
     }
 
     @Override
-    public void setRejectsWrites(boolean refuses) {
-        replica.setRejectsWrites(refuses);
+    public void setRejectsWrites(boolean rejects) {
+        replica.setRejectsWrites(rejects);
     }
 
     @Override

@@ -31,7 +31,7 @@ import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.RaftLog;
 import io.argosy.raft.storage.ReplicaStore;
 import io.argosy.raft.storage.SnapshotManifest;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import io.argosy.raft.transport.PeerTransport;
 import io.argosy.raft.transport.PeerTransport.PeerListener;
 import io.argosy.raft.transport.PeerTransport.StoreDescription;
@@ -96,7 +96,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     private final RaftCore core;
     private final LogTailCache tail;
-    private final EntryAgeTracker recent;
+    private final CacheEvictionAgeTracker recent;
     private final RaftLogWriter writer;
     private final LogApplier applier;
     private final Executor readers;
@@ -117,7 +117,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     // State owned by the event loop.
     private final Map<Long, CompletableFuture<Long>> waitingReads = new HashMap<>();
-    private final RaftEventHistory inputs = new RaftEventHistory();
+    private final RaftInputRingBuffer inputs = new RaftInputRingBuffer();
     private final DiagnosticBundleWriter evidence;
     private long lastReadContext;
     private long persistedSequence;
@@ -229,7 +229,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         this.nextTickNanos = now + tickNanos;
         this.appliedIndex = durablyApplied;
         this.tail = new LogTailCache(limits.tailCacheBytes());
-        this.recent = new EntryAgeTracker(now);
+        this.recent = new CacheEvictionAgeTracker(now);
         this.applier = new LogApplier(stateMachine, durablyApplied, tail, raftLog, this::damageFound, lanes.applier());
         this.writer = new RaftLogWriter(
                 config, disk, store, transport, surroundings.nanoClock(), new WriterCallbacks(), lanes.writer());
@@ -261,7 +261,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 this::damageFound,
                 lanes.bulk());
         this.view = captureView();
-        core.damaged(damagedRanges());
+        core.corrupt(corruptRanges());
         reportLogRange();
         if (stateLost) {
             log.error(
@@ -283,7 +283,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         core.setLogRange(completeFrom, stateMachine.neededFromIndex());
     }
 
-    private List<LostEntryRange> damagedRanges() {
+    private List<LostEntryRange> corruptRanges() {
 
         return raftLog.damage().stream()
                 .sorted(Comparator.comparingLong(RaftStatus.CorruptRange::fromIndex))
@@ -425,8 +425,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         enqueue(new RaftProposal(payload, payloadCrc, listener));
     }
 
-    void setRejectsWrites(boolean refuses) {
-        rejecting = refuses;
+    void setRejectsWrites(boolean rejects) {
+        rejecting = rejects;
     }
 
     void drain(long forNanos) {
@@ -576,7 +576,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
 
         @Override
-        public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId from, BulkTransfer.Request request) {
+        public CompletableFuture<BulkTransferMessages.Response> bulk(
+                ReplicaId from, BulkTransferMessages.Request request) {
             return bulk.serve(from, request);
         }
 
@@ -821,9 +822,9 @@ final class ReplicaEventLoop implements SteppedWorker {
      * membership.
      */
     private void followLog() {
-        List<LostEntryRange> lost = damagedRanges();
+        List<LostEntryRange> lost = corruptRanges();
         core.repaired(raftLog.terms(), raftLog.configs());
-        core.damaged(lost);
+        core.corrupt(lost);
         reportLogRange();
     }
 

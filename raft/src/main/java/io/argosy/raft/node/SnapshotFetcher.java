@@ -7,7 +7,7 @@ import io.argosy.raft.storage.IncomingSnapshot;
 import io.argosy.raft.storage.IncomingSnapshot.FileChunk;
 import io.argosy.raft.storage.ReplicaStore;
 import io.argosy.raft.storage.SnapshotManifest;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -99,13 +99,14 @@ final class SnapshotFetcher {
             return waiting ? TIMEOUT_NANOS : waitNanos;
         }
         if (phase == Phase.OPENING) {
-            send(new BulkTransfer.OpenSnapshot(), answer -> opened(answer, calls.nowNanos()));
+            send(new BulkTransferMessages.OpenSnapshot(), answer -> opened(answer, calls.nowNanos()));
         } else {
-            Optional<FileChunk> part = incoming.orElseThrow().next(BulkTransfer.PART_BYTES_MAX);
+            Optional<FileChunk> part = incoming.orElseThrow().next(BulkTransferMessages.PART_BYTES_MAX);
             if (part.isPresent()) {
                 FileChunk wanted = part.get();
                 send(
-                        new BulkTransfer.ReadSnapshot(snapshotId, wanted.file(), wanted.offset(), wanted.bytes()),
+                        new BulkTransferMessages.ReadSnapshot(
+                                snapshotId, wanted.file(), wanted.offset(), wanted.bytes()),
                         answer -> received(wanted, answer, calls.nowNanos()));
             } else {
                 check();
@@ -114,7 +115,7 @@ final class SnapshotFetcher {
         return TIMEOUT_NANOS;
     }
 
-    private void send(BulkTransfer.Request request, BulkFetchClient.ResponseHandler receiver) {
+    private void send(BulkTransferMessages.Request request, BulkFetchClient.ResponseHandler receiver) {
         long asked = ++attempt;
         waiting = true;
         calls.send(source.orElseThrow(), request, answer -> {
@@ -130,8 +131,8 @@ final class SnapshotFetcher {
         });
     }
 
-    private void opened(BulkTransfer.Response answer, long nowNanos) throws IOException {
-        if (answer instanceof BulkTransfer.OpenedSnapshot opened) {
+    private void opened(BulkTransferMessages.Response answer, long nowNanos) throws IOException {
+        if (answer instanceof BulkTransferMessages.OpenedSnapshot opened) {
             Optional<SnapshotManifest> manifest = SnapshotManifest.decode(opened.manifest());
             if (manifest.isPresent()) {
                 snapshotId = opened.id();
@@ -146,8 +147,8 @@ final class SnapshotFetcher {
         dueNanos = nowNanos + RETRY_NANOS;
     }
 
-    private void received(FileChunk wanted, BulkTransfer.Response answer, long nowNanos) throws IOException {
-        if (answer instanceof BulkTransfer.SnapshotChunk part) {
+    private void received(FileChunk wanted, BulkTransferMessages.Response answer, long nowNanos) throws IOException {
+        if (answer instanceof BulkTransferMessages.SnapshotChunk part) {
             pace.consume(part.bytes().remaining(), nowNanos);
             if (incoming.orElseThrow().write(wanted, part.bytes(), part.crc())) {
                 progressNanos = nowNanos;
@@ -155,7 +156,8 @@ final class SnapshotFetcher {
                 return;
             }
             log.warn("a part of a snapshot failed its checksum, requesting it again from={} part={}", source, wanted);
-        } else if (answer instanceof BulkTransfer.Rejected refused && refused.reason() == BulkTransfer.Reason.GONE) {
+        } else if (answer instanceof BulkTransferMessages.Rejected rejected
+                && rejected.reason() == BulkTransferMessages.Reason.GONE) {
             log.info("the peer deleted the snapshot, starting over with a new snapshot from={}", source);
             incoming.orElseThrow().close();
             phase = Phase.OPENING;

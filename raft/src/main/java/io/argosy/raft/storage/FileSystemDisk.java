@@ -48,20 +48,20 @@ public final class FileSystemDisk implements Disk {
     private static final DiskFullDetector ROOM = DiskFullDetector.ofThisSystem();
 
     private final DiskFullDetector room;
-    private final WriteRateMeter appendRate;
-    private final DirectChannel.Opener directOpener;
+    private final HighWriteRateDetector appendRate;
+    private final DirectIoWriteChannel.Opener directOpener;
     private final AtomicBoolean fallbackLogged = new AtomicBoolean();
-    private final ThreadLocal<ByteBuffer> coldRooms = ColdFileReader.buffers(READ_BYTES_MAX);
+    private final ThreadLocal<ByteBuffer> coldRooms = DirectIoFileReader.buffers(READ_BYTES_MAX);
 
     public FileSystemDisk() {
         this(ROOM);
     }
 
     FileSystemDisk(DiskFullDetector room) {
-        this(room, new WriteRateMeter(System::nanoTime), DirectChannel::open);
+        this(room, new HighWriteRateDetector(System::nanoTime), DirectIoWriteChannel::open);
     }
 
-    FileSystemDisk(DiskFullDetector room, WriteRateMeter appendRate, DirectChannel.Opener directOpener) {
+    FileSystemDisk(DiskFullDetector room, HighWriteRateDetector appendRate, DirectIoWriteChannel.Opener directOpener) {
         this.room = room;
         this.appendRate = appendRate;
         this.directOpener = directOpener;
@@ -206,11 +206,11 @@ public final class FileSystemDisk implements Disk {
         private final Path file;
         private final FileChannel writes;
         private final ReopeningReadChannel reads;
-        private Optional<ColdFileReader> cold = Optional.empty();
+        private Optional<DirectIoFileReader> cold = Optional.empty();
         private boolean closed;
 
         /** The channel for direct writes, opened on first use and kept until the file is closed. */
-        private volatile Optional<DirectChannel> direct = Optional.empty();
+        private volatile Optional<DirectIoWriteChannel> direct = Optional.empty();
         /** Whether direct I/O is unavailable or has failed for this file. Writer thread only. */
         private boolean bufferedOnly;
 
@@ -248,9 +248,9 @@ public final class FileSystemDisk implements Disk {
 
         @Override
         public int readOnce(ByteBuffer target, long position) throws IOException {
-            if (target.remaining() >= ColdFileReader.READ_BYTES_MIN) {
+            if (target.remaining() >= DirectIoFileReader.READ_BYTES_MIN) {
                 try {
-                    ColdFileReader past = cold();
+                    DirectIoFileReader past = cold();
                     if (past.shouldBypass(position, Math.min(target.remaining(), READ_BYTES_MAX))) {
                         return past.read(target, position);
                     }
@@ -264,12 +264,12 @@ public final class FileSystemDisk implements Disk {
         /**
          * Returns the direct I/O reader, creating it on first use. Synchronized so that none is created after close.
          */
-        private synchronized ColdFileReader cold() throws IOException {
+        private synchronized DirectIoFileReader cold() throws IOException {
             if (closed) {
                 throw new ClosedChannelException();
             }
             if (cold.isEmpty()) {
-                cold = Optional.of(new ColdFileReader(file, coldRooms, ColdFileReader.pageCacheOf(reads)));
+                cold = Optional.of(new DirectIoFileReader(file, coldRooms, DirectIoFileReader.pageCacheOf(reads)));
             }
             return cold.get();
         }
@@ -319,12 +319,12 @@ public final class FileSystemDisk implements Disk {
             }
         }
 
-        private DirectChannel direct() throws IOException {
+        private DirectIoWriteChannel direct() throws IOException {
             return direct.isPresent() ? direct.get() : openDirect();
         }
 
         /** Opens the channel for direct writes. Synchronized so that none is opened after close. */
-        private synchronized DirectChannel openDirect() throws IOException {
+        private synchronized DirectIoWriteChannel openDirect() throws IOException {
             if (closed) {
                 throw new ClosedChannelException();
             }

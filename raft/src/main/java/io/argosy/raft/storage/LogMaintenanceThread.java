@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log's background thread. Within {@link #TURN_MILLIS} of an fsync, it saves the {@link LogTailMark}, which records
+ * The log's background thread. Within {@link #TURN_MILLIS} of an fsync, it saves the {@link DurableLogEndMark}, which records
  * how far the log is durable. It also preallocates zeroed space, and deletes trimmed segment files that are not needed
  * for reuse. It sleeps while idle. If it fails, the log accepts no more writes.
  */
@@ -18,7 +18,7 @@ final class LogMaintenanceThread implements Runnable {
 
     /**
      * The delay between the first fsync after an idle period and saving the log's durable end position
-     * ({@link LogTailMark}).
+     * ({@link DurableLogEndMark}).
      */
     private static final int LAG_MILLIS = 5;
 

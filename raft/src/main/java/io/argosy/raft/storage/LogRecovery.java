@@ -27,7 +27,7 @@ final class LogRecovery {
     private final SegmentedLog.LogDirectory files;
     private final Disk disk;
     private final Path folder;
-    private final Optional<LogTailMark> mark;
+    private final Optional<DurableLogEndMark> mark;
     private final Optional<List<IndexedMembership>> recorded;
 
     private final List<LogSegment> segments = new ArrayList<>();
@@ -52,7 +52,9 @@ final class LogRecovery {
      * @param recorded the newest memberships from the membership file; empty if that file is unreadable
      */
     LogRecovery(
-            SegmentedLog.LogDirectory files, Optional<LogTailMark> mark, Optional<List<IndexedMembership>> recorded) {
+            SegmentedLog.LogDirectory files,
+            Optional<DurableLogEndMark> mark,
+            Optional<List<IndexedMembership>> recorded) {
         this.files = files;
         this.disk = files.disk();
         this.folder = files.folder();
@@ -75,9 +77,9 @@ final class LogRecovery {
     private record SegmentFile(String name, long firstIndex, Optional<SegmentHeader> header) {}
 
     static TwoSlotFile openTail(SegmentedLog.LogDirectory files) throws IOException {
-        Path path = files.folder().resolve(LogTailMark.NAME);
+        Path path = files.folder().resolve(DurableLogEndMark.NAME);
         if (files.disk().exists(path)) {
-            TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, LogTailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
+            TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, DurableLogEndMark.MAGIC, TwoSlotFile.SLOT_BYTES);
             if (tail.value().isPresent()) {
                 // Fsync the record of the log's durable end, because recovery deletes segments based on it, and it may
                 // be only in the page cache.
@@ -87,14 +89,14 @@ final class LogRecovery {
             tail.close();
         }
         log.error("tail mark is missing or unreadable, the end of the log cannot be cross-checked file={}", path);
-        TwoSlotFile tail = TwoSlotFile.create(files.disk(), path, LogTailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
+        TwoSlotFile tail = TwoSlotFile.create(files.disk(), path, DurableLogEndMark.MAGIC, TwoSlotFile.SLOT_BYTES);
         files.disk().syncDirectory(files.folder());
         return tail;
     }
 
     RecoveredLog run() throws IOException {
         List<SegmentFile> all = candidates();
-        firstIndex = mark.map(LogTailMark::firstIndex)
+        firstIndex = mark.map(DurableLogEndMark::firstIndex)
                 .orElse(all.isEmpty() ? 1 : all.get(0).firstIndex());
         nextIndex = firstIndex;
         boolean truncated = false;
@@ -142,7 +144,7 @@ final class LogRecovery {
                 cleaned = true;
             }
         }
-        Optional<ByteBuffer> rewrite = SegmentTailRewriter.interrupted(disk, folder);
+        Optional<ByteBuffer> rewrite = SegmentDurabilityRewriter.interrupted(disk, folder);
         List<SegmentFile> result = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
             long first = LogSegment.firstIndex(names.get(i)).orElseThrow();
@@ -161,13 +163,14 @@ final class LogRecovery {
             try (Disk.DiskFile file = disk.open(folder.resolve(names.get(i)), false)) {
                 Optional<SegmentHeader> header = SegmentHeader.read(file).filter(h -> h.firstIndex() == first);
                 if (rewrite.isPresent() && header.isPresent()) {
-                    SegmentTailRewriter.finish(rewrite.get(), file, header.get().epoch());
+                    SegmentDurabilityRewriter.finish(
+                            rewrite.get(), file, header.get().epoch());
                 }
                 result.add(new SegmentFile(names.get(i), first, header));
             }
         }
-        if (disk.exists(folder.resolve(SegmentTailRewriter.NAME))) {
-            SegmentTailRewriter.discard(disk, folder);
+        if (disk.exists(folder.resolve(SegmentDurabilityRewriter.NAME))) {
+            SegmentDurabilityRewriter.discard(disk, folder);
         }
         if (cleaned) {
             disk.syncDirectory(folder);
@@ -186,15 +189,15 @@ final class LogRecovery {
                             + (nextIndex - 1) + ": files of two logs are mixed. Restore the directory.");
         }
         if (candidate.firstIndex() > nextIndex) {
-            damaged(candidate.name(), candidate.firstIndex() - 1, "segments are missing before this one");
+            corrupt(candidate.name(), candidate.firstIndex() - 1, "segments are missing before this one");
         }
         if (candidate.header().isEmpty()) {
             last = SegmentHeader.PreviousSegment.NONE;
             if (next.isPresent()) {
-                damaged(candidate.name(), next.get().firstIndex() - 1, "segment header is unreadable");
+                corrupt(candidate.name(), next.get().firstIndex() - 1, "segment header is unreadable");
             } else {
-                long last = mark.map(LogTailMark::lastIndex).orElse(0L);
-                damaged(candidate.name(), Math.max(last, candidate.firstIndex()), "segment header is unreadable");
+                long last = mark.map(DurableLogEndMark::lastIndex).orElse(0L);
+                corrupt(candidate.name(), Math.max(last, candidate.firstIndex()), "segment header is unreadable");
             }
             return false;
         }
@@ -350,7 +353,7 @@ final class LogRecovery {
                                 && h.before().cuts().count() < scan.cuts().count())
                         .orElse(false);
         if (scan.lostTo() >= nextIndex && !truncated) {
-            damaged(candidate.name(), scan.lostTo(), "the file ends too early, at position " + scan.position());
+            corrupt(candidate.name(), scan.lostTo(), "the file ends too early, at position " + scan.position());
             return false;
         }
         if (next.isEmpty() || truncated) {
@@ -368,7 +371,7 @@ final class LogRecovery {
             }
             // Rewrite the tail so that it is really durable. It may be only in the page cache: the previous process may
             // have died before its fsync, or a failed fsync may have marked unwritten pages as clean.
-            SegmentTailRewriter.run(
+            SegmentDurabilityRewriter.run(
                     disk,
                     folder,
                     file,
@@ -381,7 +384,7 @@ final class LogRecovery {
         return truncated;
     }
 
-    private void damaged(String file, long toIndex, String detail) {
+    private void corrupt(String file, long toIndex, String detail) {
         if (toIndex >= nextIndex) {
             damage.add(new CorruptRange(file, nextIndex, toIndex, detail));
             nextIndex = toIndex + 1;
@@ -389,7 +392,7 @@ final class LogRecovery {
     }
 
     /**
-     * Deletes the segments that a truncation removed. The log's new durable end ({@link LogTailMark}) must be saved
+     * Deletes the segments that a truncation removed. The log's new durable end ({@link DurableLogEndMark}) must be saved
      * first, because the old one may refer to those segments.
      */
     void discardLeftovers() throws IOException {
@@ -408,11 +411,11 @@ final class LogRecovery {
         if (mark.isEmpty()) {
             return;
         }
-        LogTailMark tail = mark.get();
+        DurableLogEndMark tail = mark.get();
         boolean there = segments.stream().anyMatch(s -> s.header.epoch() == tail.epoch());
         if (!there && tail.lastIndex() >= nextIndex) {
             writable = false;
-            damaged(
+            corrupt(
                     LogSegment.name(tail.segmentIndex()) + LogSegment.SUFFIX,
                     tail.lastIndex(),
                     "the last segment is missing");

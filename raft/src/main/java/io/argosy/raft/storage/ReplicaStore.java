@@ -116,7 +116,7 @@ public interface ReplicaStore extends Closeable {
      * Rolls to a new segment if the active one is corrupt, because only a sealed segment can be replaced by a repaired
      * copy. Writer thread only.
      */
-    void sealDamaged() throws IOException;
+    void sealCorrupt() throws IOException;
 
     /** Starts verifying all stored segments. Only one check can be in progress, on a single thread. */
     LogVerifier beginCheck();

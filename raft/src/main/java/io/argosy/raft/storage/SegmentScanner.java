@@ -192,7 +192,7 @@ final class SegmentScanner {
         applyLostTruncations(batch.cuts(), 1);
         cuts = batch.cuts();
         // If the scan has not reached the truncation index, the entries in between are missing. Report them as corrupt.
-        damaged(batch.firstIndex() - 1, "lost before the truncation at position " + position);
+        corrupt(batch.firstIndex() - 1, "lost before the truncation at position " + position);
         nextIndex = Math.max(nextIndex, batch.firstIndex());
         forgetFrom(batch.firstIndex(), position + batch.recordBytes());
         passed(batch);
@@ -226,11 +226,11 @@ final class SegmentScanner {
         }
     }
 
-    private void damaged(long toIndex, String detail) {
-        damaged(nextIndex, toIndex, detail);
+    private void corrupt(long toIndex, String detail) {
+        corrupt(nextIndex, toIndex, detail);
     }
 
-    private void damaged(long fromIndex, long toIndex, String detail) {
+    private void corrupt(long fromIndex, long toIndex, String detail) {
         if (fromIndex <= toIndex) {
             damage.add(new CorruptRange(at.name(), fromIndex, toIndex, detail));
         }
@@ -349,7 +349,7 @@ final class SegmentScanner {
             SegmentRecordHeader.RecordTrailer trailer = behind.ownTrailer().get();
             if (trailer.lastIndex() >= nextIndex) {
                 term(nextIndex, trailer.term());
-                damaged(trailer.lastIndex(), "record header is corrupt at position " + position);
+                corrupt(trailer.lastIndex(), "record header is corrupt at position " + position);
                 termsKnown.add(damage.get(damage.size() - 1));
                 if (behind.syncedTo() <= position && proof.syncedTo() <= position) {
                     doubtful.add(damage.get(damage.size() - 1));
@@ -373,7 +373,7 @@ final class SegmentScanner {
             cuts = next.cuts();
             long from = next.firstIndex();
             if (from > nextIndex) {
-                damaged(from - 1, "corrupt between positions " + position + " and " + behind.firstPosition());
+                corrupt(from - 1, "corrupt between positions " + position + " and " + behind.firstPosition());
                 nextIndex = from;
                 index.breakAt(from, behind.firstPosition());
             } else {

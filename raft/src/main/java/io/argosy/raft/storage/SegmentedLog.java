@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * and retries.
  *
  * <p>A file is deleted only after its removal is durably recorded, either in the checkpoint of the log's range
- * ({@link LogTailMark}) or by a truncation record in an older segment. A missing file therefore means corruption, and
+ * ({@link DurableLogEndMark}) or by a truncation record in an older segment. A missing file therefore means corruption, and
  * an unexpected file can be deleted.
  */
 final class SegmentedLog implements RaftLog {
@@ -59,7 +59,7 @@ final class SegmentedLog implements RaftLog {
     private volatile long truncations;
     private volatile SegmentPreallocator zeroAhead;
     /** The latest checkpoint of how far the log is durable. The copy on disk may be older. */
-    private volatile LogTailMark mark;
+    private volatile DurableLogEndMark mark;
 
     private volatile boolean markSaved;
     private volatile Optional<IOException> failure = Optional.empty();
@@ -120,7 +120,10 @@ final class SegmentedLog implements RaftLog {
             }
         }
         TwoSlotFile tail = TwoSlotFile.create(
-                files.disk(), files.folder().resolve(LogTailMark.NAME), LogTailMark.MAGIC, TwoSlotFile.SLOT_BYTES);
+                files.disk(),
+                files.folder().resolve(DurableLogEndMark.NAME),
+                DurableLogEndMark.MAGIC,
+                TwoSlotFile.SLOT_BYTES);
         List<IndexedMembership> configs = config.map(List::of).orElse(List.of());
         MembershipFile memberships = MembershipFile.create(files.disk(), files.folder(), configs);
         LogSegment first = LogRecovery.newSegment(files, index + 1, term, before, config);
@@ -148,7 +151,7 @@ final class SegmentedLog implements RaftLog {
      */
     static SegmentedLog open(LogDirectory files, Optional<SnapshotManifest> kept) throws IOException {
         TwoSlotFile tail = LogRecovery.openTail(files);
-        Optional<LogTailMark> mark = tail.value().flatMap(LogTailMark::decode);
+        Optional<DurableLogEndMark> mark = tail.value().flatMap(DurableLogEndMark::decode);
         Optional<MembershipFile> memberships = MembershipFile.open(files.disk(), files.folder());
         if (memberships.isPresent() && kept.isPresent()) {
             memberships.get().merge(kept.get());
@@ -353,9 +356,9 @@ final class SegmentedLog implements RaftLog {
         onSynced.run();
     }
 
-    private LogTailMark currentMark() {
+    private DurableLogEndMark currentMark() {
         LogSegment active = active();
-        return new LogTailMark(
+        return new DurableLogEndMark(
                 firstIndex,
                 active.firstIndex(),
                 active.header.epoch(),
@@ -857,7 +860,7 @@ final class SegmentedLog implements RaftLog {
      * Rolls to a new segment if the active one is corrupt, because only a sealed segment can be replaced by a repaired
      * copy. Writer thread only.
      */
-    void sealDamaged() throws IOException {
+    void sealCorrupt() throws IOException {
         requireSound();
         LogSegment active = active();
         if (losses.hasDamage(active) && active.lastIndex >= active.firstIndex()) {
@@ -1124,7 +1127,7 @@ final class SegmentedLog implements RaftLog {
     private void learn(LogSegment segment, SegmentScanner scan, List<CorruptRange> found) {
         segment.index.mergeBreaks(scan.index);
         scan.termsKnown.forEach(losses::knowTerms);
-        found.forEach(damaged -> losses.report(damaged, this::firstIndex));
+        found.forEach(corrupt -> losses.report(corrupt, this::firstIndex));
     }
 
     /** Starts verifying the first segment that begins after the index. Returns empty if there is none. */

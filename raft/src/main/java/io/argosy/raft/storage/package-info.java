@@ -3,8 +3,8 @@
  * decisions; it only reports what is durable. All I/O goes through {@link io.argosy.raft.storage.Disk}.
  *
  * <p><b>Threads.</b> One writer thread appends, syncs, truncates and trims. Any thread may read. A background thread,
- * started by {@link io.argosy.raft.storage.LocalStore#open}, saves the tail mark and preallocates space. The simulator
- * calls {@link io.argosy.raft.storage.LocalStore#maintain} instead.
+ * started by {@link io.argosy.raft.storage.DiskReplicaStore#open}, saves the tail mark and preallocates space. The simulator
+ * calls {@link io.argosy.raft.storage.DiskReplicaStore#maintain} instead.
  *
  * <p><b>Invariants.</b>
  *

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A dedicated connection to one peer for {@link BulkTransfer} transfers, so that appends never wait behind a chunk (R43). It is
+ * A dedicated connection to one peer for {@link BulkTransferMessages} transfers, so that appends never wait behind a chunk (R43). It is
  * opened on first use and replaced after any failure, because authentication is per connection.
  */
 final class BulkPeerConnection implements AutoCloseable {

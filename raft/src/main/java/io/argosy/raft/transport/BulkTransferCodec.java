@@ -1,6 +1,6 @@
 package io.argosy.raft.transport;
 
-import static io.argosy.raft.transport.BulkTransfer.PART_BYTES_MAX;
+import static io.argosy.raft.transport.BulkTransferMessages.PART_BYTES_MAX;
 
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.BulkRefusal;
@@ -14,28 +14,28 @@ import io.argosy.proto.v1.SnapshotOpened;
 import io.argosy.proto.v1.SnapshotPart;
 import io.argosy.proto.v1.StreamOpen;
 import io.argosy.raft.LogEntry;
-import io.argosy.raft.transport.BulkTransfer.LogChunk;
+import io.argosy.raft.transport.BulkTransferMessages.LogChunk;
 import io.argosy.raft.transport.RaftFrameCodec.BadFrameException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Converts {@link BulkTransfer} requests and responses to and from protobuf. */
+/** Converts {@link BulkTransferMessages} requests and responses to and from protobuf. */
 final class BulkTransferCodec {
 
     private BulkTransferCodec() {}
 
-    static BulkRequest encode(StreamOpen open, BulkTransfer.Request request) {
+    static BulkRequest encode(StreamOpen open, BulkTransferMessages.Request request) {
         BulkRequest.Builder out = BulkRequest.newBuilder().setOpen(open);
-        if (request instanceof BulkTransfer.OpenSnapshot) {
+        if (request instanceof BulkTransferMessages.OpenSnapshot) {
             out.setOpenSnapshot(OpenSnapshot.getDefaultInstance());
-        } else if (request instanceof BulkTransfer.ReadSnapshot r) {
+        } else if (request instanceof BulkTransferMessages.ReadSnapshot r) {
             out.setReadSnapshot(ReadSnapshot.newBuilder()
                     .setSnapshotId(r.snapshot())
                     .setFile(r.file())
                     .setOffset(r.offset())
                     .setBytes(r.bytes()));
-        } else if (request instanceof BulkTransfer.ReadLog r) {
+        } else if (request instanceof BulkTransferMessages.ReadLog r) {
             out.setReadLog(ReadLog.newBuilder()
                     .setFromIndex(r.fromIndex())
                     .setToIndex(r.toIndex())
@@ -46,15 +46,16 @@ final class BulkTransferCodec {
         return out.build();
     }
 
-    static BulkTransfer.Request decode(BulkRequest in) throws BadFrameException {
+    static BulkTransferMessages.Request decode(BulkRequest in) throws BadFrameException {
         return switch (in.getRequestCase()) {
-            case OPEN_SNAPSHOT -> new BulkTransfer.OpenSnapshot();
+            case OPEN_SNAPSHOT -> new BulkTransferMessages.OpenSnapshot();
             case READ_SNAPSHOT -> {
                 ReadSnapshot r = in.getReadSnapshot();
                 if (r.getBytes() < 0 || r.getBytes() > PART_BYTES_MAX || r.getFile() < 0 || r.getOffset() < 0) {
                     throw new BadFrameException("part of " + r.getBytes() + " bytes at " + r.getOffset());
                 }
-                yield new BulkTransfer.ReadSnapshot(r.getSnapshotId(), r.getFile(), r.getOffset(), r.getBytes());
+                yield new BulkTransferMessages.ReadSnapshot(
+                        r.getSnapshotId(), r.getFile(), r.getOffset(), r.getBytes());
             }
             case READ_LOG -> {
                 ReadLog r = in.getReadLog();
@@ -64,19 +65,19 @@ final class BulkTransferCodec {
                         || r.getToIndex() < r.getFromIndex()) {
                     throw new BadFrameException("log from " + r.getFromIndex() + " to " + r.getToIndex());
                 }
-                yield new BulkTransfer.ReadLog(r.getFromIndex(), r.getToIndex(), r.getBytesMax());
+                yield new BulkTransferMessages.ReadLog(r.getFromIndex(), r.getToIndex(), r.getBytesMax());
             }
             case REQUEST_NOT_SET -> throw new BadFrameException("an empty or unknown bulk request");
         };
     }
 
-    static BulkResponse encode(BulkTransfer.Response answer) {
+    static BulkResponse encode(BulkTransferMessages.Response answer) {
         BulkResponse.Builder out = BulkResponse.newBuilder();
-        if (answer instanceof BulkTransfer.OpenedSnapshot a) {
+        if (answer instanceof BulkTransferMessages.OpenedSnapshot a) {
             out.setSnapshot(SnapshotOpened.newBuilder()
                     .setSnapshotId(a.id())
                     .setManifest(ByteString.copyFrom(a.manifest().duplicate())));
-        } else if (answer instanceof BulkTransfer.SnapshotChunk a) {
+        } else if (answer instanceof BulkTransferMessages.SnapshotChunk a) {
             out.setPart(SnapshotPart.newBuilder()
                     .setBytes(ByteString.copyFrom(a.bytes().duplicate()))
                     .setCrc(a.crc()));
@@ -86,7 +87,7 @@ final class BulkTransferCodec {
                     .setFirstIndex(a.firstIndex())
                     .setCommittedIndex(a.committedIndex())
                     .setEntries(RaftFrameCodec.encodeEntries(a.entries())));
-        } else if (answer instanceof BulkTransfer.Rejected a) {
+        } else if (answer instanceof BulkTransferMessages.Rejected a) {
             out.setRefused(BulkRefusal.newBuilder()
                     .setReason(
                             switch (a.reason()) {
@@ -103,14 +104,14 @@ final class BulkTransferCodec {
         return out.build();
     }
 
-    static BulkTransfer.Response decode(BulkResponse in) throws BadFrameException {
+    static BulkTransferMessages.Response decode(BulkResponse in) throws BadFrameException {
         return switch (in.getAnswerCase()) {
             case SNAPSHOT ->
-                new BulkTransfer.OpenedSnapshot(
+                new BulkTransferMessages.OpenedSnapshot(
                         in.getSnapshot().getSnapshotId(),
                         in.getSnapshot().getManifest().asReadOnlyByteBuffer());
             case PART ->
-                new BulkTransfer.SnapshotChunk(
+                new BulkTransferMessages.SnapshotChunk(
                         in.getPart().getBytes().asReadOnlyByteBuffer(),
                         in.getPart().getCrc());
             case LOG -> {
@@ -119,13 +120,13 @@ final class BulkTransferCodec {
                 yield new LogChunk(part.getPrevTerm(), part.getFirstIndex(), part.getCommittedIndex(), entries);
             }
             case REFUSED ->
-                new BulkTransfer.Rejected(
+                new BulkTransferMessages.Rejected(
                         switch (in.getRefused().getReason()) {
-                            case GONE -> BulkTransfer.Reason.GONE;
-                            case TRIMMED -> BulkTransfer.Reason.TRIMMED;
-                            case NEVER_HAD -> BulkTransfer.Reason.NEVER_HAD;
-                            case DAMAGED -> BulkTransfer.Reason.DAMAGED;
-                            case LATER, UNRECOGNIZED -> BulkTransfer.Reason.LATER;
+                            case GONE -> BulkTransferMessages.Reason.GONE;
+                            case TRIMMED -> BulkTransferMessages.Reason.TRIMMED;
+                            case NEVER_HAD -> BulkTransferMessages.Reason.NEVER_HAD;
+                            case DAMAGED -> BulkTransferMessages.Reason.DAMAGED;
+                            case LATER, UNRECOGNIZED -> BulkTransferMessages.Reason.LATER;
                         },
                         in.getRefused().getText());
             case ANSWER_NOT_SET -> throw new BadFrameException("an empty or unknown bulk response");

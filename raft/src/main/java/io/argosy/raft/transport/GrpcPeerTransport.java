@@ -15,8 +15,8 @@ import io.argosy.proto.v1.RaftPeerGrpc.RaftPeerStub;
 import io.argosy.proto.v1.StreamOpen;
 import io.argosy.proto.v1.TellTimeRequest;
 import io.argosy.proto.v1.TellTimeResponse;
-import io.argosy.raft.GroupClock;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
@@ -96,7 +96,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final AtomicLong sessions;
     private final DuplicatePeerDetector incarnations;
     private final LongSupplier nanoClock;
-    private final GroupClock clock;
+    private final MajorityWallClock clock;
 
     /** The peers that reject this process's streams, with their reasons. */
     private final Map<ReplicaId, String> rejectedBy = new ConcurrentHashMap<>();
@@ -134,7 +134,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             PeerCredentials credentials,
             SecureRandom random,
             LongSupplier nanoClock,
-            GroupClock clock,
+            MajorityWallClock clock,
             HandlerRegistry moreServices) {
         this.config = config;
         this.storeUuid = storeUuid;
@@ -309,7 +309,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     @Override
-    public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId peer, BulkTransfer.Request request) {
+    public CompletableFuture<BulkTransferMessages.Response> bulk(ReplicaId peer, BulkTransferMessages.Request request) {
         BulkPeerConnection link;
         synchronized (bulkLinks) {
             Optional<InetSocketAddress> address = addressOf(peer);
@@ -604,11 +604,11 @@ public final class GrpcPeerTransport implements PeerTransport {
 
         @Override
         public void bulk(BulkRequest request, StreamObserver<BulkResponse> answer) {
-            BulkTransfer.Request decoded;
+            BulkTransferMessages.Request decoded;
             try {
-                Optional<Status> refusal = rejection(request.getOpen());
-                if (refusal.isPresent()) {
-                    answer.onError(refusal.get().asRuntimeException());
+                Optional<Status> rejection = rejection(request.getOpen());
+                if (rejection.isPresent()) {
+                    answer.onError(rejection.get().asRuntimeException());
                     return;
                 }
                 decoded = BulkTransferCodec.decode(request);
@@ -715,15 +715,15 @@ public final class GrpcPeerTransport implements PeerTransport {
                 throw new BadFrameException("a stream begins with StreamOpen, not " + frame.getFrameCase());
             }
             StreamOpen open = frame.getOpen();
-            Optional<Status> refusal = rejection(open);
-            if (refusal.isPresent()) {
+            Optional<Status> rejection = rejection(open);
+            if (rejection.isPresent()) {
                 // Log the rejection only if this replica belongs to a group. Until it does, rejecting each peer's first
                 // stream is normal.
                 if (membership.isPresent()) {
-                    String reason = String.valueOf(refusal.get().getDescription());
+                    String reason = String.valueOf(rejection.get().getDescription());
                     authenticator.logRejection(PeerAuthenticator.REMOTE_ADDRESS.get(), reason);
                 }
-                end(refusal.get());
+                end(rejection.get());
                 return;
             }
             ReplicaId sender = new ReplicaId(open.getFromId());

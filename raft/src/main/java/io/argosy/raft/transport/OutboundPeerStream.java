@@ -208,7 +208,7 @@ final class OutboundPeerStream {
             socket.connect(peerAddress, PROBE_MILLIS);
         } catch (IOException e) {
             // Other errors do not show whether the process is alive. The reconnect reports them.
-            if (isRefusal(e)) {
+            if (isRejection(e)) {
                 events.refused();
             }
         }
@@ -221,10 +221,10 @@ final class OutboundPeerStream {
             return;
         }
         lastReason = reason;
-        boolean refused = status.getCode() == Status.Code.UNAUTHENTICATED
+        boolean rejected = status.getCode() == Status.Code.UNAUTHENTICATED
                 || status.getCode() == Status.Code.PERMISSION_DENIED
                 || status.getCode() == Status.Code.UNIMPLEMENTED;
-        if (!refused) {
+        if (!rejected) {
             log.info(
                     "no stream to peer={} address={} kind={} wasOpen={} reason={}", peer, where, kind, wasOpen, reason);
         } else {
@@ -242,7 +242,7 @@ final class OutboundPeerStream {
      * Returns whether the connection was refused, judging by the exception type because messages are localized. A
      * kernel connect timeout has the same type, but no connection attempt here waits that long.
      */
-    private static boolean isRefusal(@Nullable Throwable failure) {
+    private static boolean isRejection(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {
                 return !(cause instanceof ConnectTimeoutException);
@@ -386,7 +386,7 @@ final class OutboundPeerStream {
             if (wasOpen) {
                 events.broke();
             }
-            if (isRefusal(status.getCause())) {
+            if (isRejection(status.getCause())) {
                 events.refused();
             }
             Metadata trailers = Status.trailersFromThrowable(failure);

@@ -39,7 +39,7 @@ public interface PeerTransport extends AutoCloseable {
     /**
      * Requests snapshot or log data from a peer. Fails if the peer is unreachable or does not respond within a minute.
      */
-    CompletableFuture<BulkTransfer.Response> bulk(ReplicaId peer, BulkTransfer.Request request);
+    CompletableFuture<BulkTransferMessages.Response> bulk(ReplicaId peer, BulkTransferMessages.Request request);
 
     /**
      * Returns whether the local clock differs from the majority's, so that another replica should be the leader (R62).
@@ -73,7 +73,7 @@ public interface PeerTransport extends AutoCloseable {
         void peerLost(ReplicaId peer);
 
         /** Handles a peer's request for snapshot or log data. The response may wait for disk I/O. */
-        CompletableFuture<BulkTransfer.Response> bulk(ReplicaId from, BulkTransfer.Request request);
+        CompletableFuture<BulkTransferMessages.Response> bulk(ReplicaId from, BulkTransferMessages.Request request);
 
         StoreDescription describeStore();
 

@@ -44,14 +44,14 @@ final class RaftFrameCodec {
                     .setPreVote(m.preVote())
                     .setTransfer(m.transfer())
                     .setLeaderLost(m.leaderLost())
-                    .setHollow(m.hollow())
+                    .setHollow(m.backfilling())
                     .setGivesUp(m.givesUp()));
         } else if (message instanceof RaftMessage.VoteResponse m) {
             frame.setVoteResponse(VoteResponse.newBuilder()
                     .setTerm(m.term())
                     .setGranted(m.granted())
                     .setPreVote(m.preVote())
-                    .setRefusal(encode(m.refusal())));
+                    .setRefusal(encode(m.rejection())));
         } else if (message instanceof RaftMessage.AppendRequest m) {
             frame.setAppendRequest(encodeWithoutEntries(m).toBuilder().setEntries(encodeEntries(m.entries())));
         } else if (message instanceof RaftMessage.AppendResponse m) {
@@ -220,8 +220,8 @@ final class RaftFrameCodec {
         return entries;
     }
 
-    private static VoteRefusal encode(RaftMessage.VoteRejection refusal) {
-        return switch (refusal) {
+    private static VoteRefusal encode(RaftMessage.VoteRejection rejection) {
+        return switch (rejection) {
             case NONE -> VoteRefusal.VOTE_REFUSAL_NONE;
             case LEADER_ALIVE -> VoteRefusal.VOTE_REFUSAL_LEADER_ALIVE;
             case LOG_BEHIND -> VoteRefusal.VOTE_REFUSAL_LOG_BEHIND;
@@ -233,8 +233,8 @@ final class RaftFrameCodec {
         };
     }
 
-    private static RaftMessage.VoteRejection decode(VoteRefusal refusal) {
-        return switch (refusal) {
+    private static RaftMessage.VoteRejection decode(VoteRefusal rejection) {
+        return switch (rejection) {
             // An unknown reason from a newer version can be ignored, because reasons are only informational.
             case VOTE_REFUSAL_NONE, UNRECOGNIZED -> RaftMessage.VoteRejection.NONE;
             case VOTE_REFUSAL_LEADER_ALIVE -> RaftMessage.VoteRejection.LEADER_ALIVE;

@@ -148,10 +148,10 @@ class ForbiddenTextsTest {
         refusal(one.core.transferLeadership(Optional.of(to), one.now()), text);
     }
 
-    private static void refusal(ChangeDecision decision, String text) {
+    private static void refusal(RaftAdminDecision decision, String text) {
         assertThat(decision)
                 .isInstanceOfSatisfying(
-                        ChangeDecision.Rejected.class,
+                        RaftAdminDecision.Rejected.class,
                         refused -> assertThat(refused.why().text()).isEqualTo(text));
     }
 

@@ -55,7 +55,7 @@ class FullDiskTest {
         tickAnswered(one, 100, true);
 
         assertThat(one.core.transferLeadership(Optional.of(TWO), one.now()))
-                .isInstanceOf(ChangeDecision.TransferStarted.class);
+                .isInstanceOf(RaftAdminDecision.TransferStarted.class);
     }
 
     /** A higher priority alone does not make a full replica the better leader. */
@@ -63,7 +63,7 @@ class FullDiskTest {
     void leaderThatIsFullForAMomentKeepsWhatAFullReplicaWouldGet() {
         CoreUnderTest one = CoreUnderTest.establishedLeader();
         MembershipChange higher = new MembershipChange.SetPriority(TWO, 200);
-        assertThat(one.core.changeMembership(higher, one.now())).isInstanceOf(ChangeDecision.Appended.class);
+        assertThat(one.core.changeMembership(higher, one.now())).isInstanceOf(RaftAdminDecision.Appended.class);
         one.settle();
         one.accept(TWO, 12, one.core.lastIndex());
         one.accept(THREE, 13, one.core.lastIndex());

@@ -42,7 +42,7 @@ class LostEntriesTest {
 
     private static CoreUnderTest replicaThatLost(int voters, LostEntryRange lost) {
         CoreUnderTest one = CoreUnderTest.of(ONE, voters, 2, 0, 1, 1, 2, 2);
-        one.core.damaged(List.of(lost));
+        one.core.corrupt(List.of(lost));
         return one;
     }
 
@@ -82,7 +82,7 @@ class LostEntriesTest {
             one.receive(TWO, givesUp(3, 2, 1));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
@@ -92,7 +92,7 @@ class LostEntriesTest {
             one.receive(TWO, givesUp(3, 3, 1));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
@@ -115,7 +115,7 @@ class LostEntriesTest {
             one.receive(TWO, givesUp(3, 3, 1));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
@@ -142,7 +142,7 @@ class LostEntriesTest {
             one.receive(TWO, givesUp(3, 3, 1));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.ALREADY_VOTED);
+            assertThat(one.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.ALREADY_VOTED);
         }
     }
 
@@ -257,7 +257,7 @@ class LostEntriesTest {
         @Test
         void replicaThatLostSomethingCommittedDoesNotCampaign() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
-            one.core.damaged(List.of(new LostEntryRange(1, 1, true, false), TORN));
+            one.core.corrupt(List.of(new LostEntryRange(1, 1, true, false), TORN));
 
             one.tickFor(3_000);
 
@@ -272,7 +272,7 @@ class LostEntriesTest {
             one.settle();
             assertThat(one.core.role()).isEqualTo(RaftRole.CANDIDATE);
 
-            one.core.damaged(List.of(ROTTEN));
+            one.core.corrupt(List.of(ROTTEN));
             one.receive(TWO, new VoteResponse(3, true, false, VoteRejection.NONE));
             one.settle();
 
@@ -291,7 +291,7 @@ class LostEntriesTest {
             one.settle();
             long index = one.core.lastIndex();
 
-            one.core.damaged(List.of(new LostEntryRange(index, index, true, false)));
+            one.core.corrupt(List.of(new LostEntryRange(index, index, true, false)));
             one.accept(TWO, 12, index);
             one.settle();
 
@@ -355,7 +355,7 @@ class LostEntriesTest {
             CoreUnderTest one = new CoreUnderTest(
                     CoreUnderTest.config(ONE),
                     new RestoredRaftState(whole.hardState(), whole.configs(), 1, 5, whole.terms(), 0, true));
-            one.core.damaged(List.of(new LostEntryRange(1, 5, false, false)));
+            one.core.corrupt(List.of(new LostEntryRange(1, 5, false, false)));
             waitLongEnough(one, 0);
             Membership founding = one.core.membership().orElseThrow().membership();
             List<LogEntry> all = new ArrayList<>();
@@ -373,7 +373,7 @@ class LostEntriesTest {
         @Test
         void aLostEntryThatMustHaveBeenOfALaterTermThanTheLeadersIsReplacedAtOnce() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 2, 2);
-            one.core.damaged(List.of(new LostEntryRange(4, 5, false, false)));
+            one.core.corrupt(List.of(new LostEntryRange(4, 5, false, false)));
 
             AppendResponse answer = answerTo(one, append(3, 3, 1, 3, entries(4, 1, 1, 1, 1)));
 
@@ -393,7 +393,7 @@ class LostEntriesTest {
             one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
             one.receive(THREE, vote(4, 4, 2));
             one.settle();
-            assertThat(one.lastTo(THREE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(one.lastTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
 
             one.receive(TWO, append(5, 4, 2, 3, entries(5, 3)));
             one.settle();
@@ -418,7 +418,7 @@ class LostEntriesTest {
                             List.of(new TermStart(8, 2)),
                             5,
                             false));
-            one.core.damaged(List.of(new LostEntryRange(6, 8, false, false)));
+            one.core.corrupt(List.of(new LostEntryRange(6, 8, false, false)));
             return one;
         }
 
@@ -527,7 +527,7 @@ class LostEntriesTest {
         @Test
         void aSnapshotOfALostEntryTakesNothingAwayOfWhatLiesBehindIt() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
-            one.core.damaged(List.of(new LostEntryRange(4, 7, false, false)));
+            one.core.corrupt(List.of(new LostEntryRange(4, 7, false, false)));
 
             assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
             RaftOutput.PersistRequest persist = one.take().persist().orElseThrow();
@@ -539,14 +539,14 @@ class LostEntriesTest {
 
             one.receive(TWO, vote(3, 5, 2));
             one.settle();
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
         @Tag("R26")
         void aSnapshotBehindWhichTheStateHasGoneOnMeanwhileIsOfNoUse() {
             CoreUnderTest one = followerThatCommittedAllOfFive();
-            one.core.damaged(List.of(new LostEntryRange(4, 4, true, false)));
+            one.core.corrupt(List.of(new LostEntryRange(4, 4, true, false)));
             one.core.needSnapshot(4);
 
             one.core.applied(5); // repaired, which is told in a moment
@@ -557,10 +557,10 @@ class LostEntriesTest {
         @Test
         void aSnapshotIsNoLongerNeededOnceTheEntryThatStoppedTheStateIsRepaired() {
             CoreUnderTest one = followerThatCommittedAllOfFive();
-            one.core.damaged(List.of(new LostEntryRange(4, 4, true, false)));
+            one.core.corrupt(List.of(new LostEntryRange(4, 4, true, false)));
             one.core.needSnapshot(4);
 
-            one.core.damaged(List.of());
+            one.core.corrupt(List.of());
 
             one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
             assertThat(one.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
@@ -569,11 +569,11 @@ class LostEntriesTest {
         @Test
         void aLostStateStillNeedsASnapshotOnceADamagedEntryIsRepaired() {
             CoreUnderTest one = followerThatCommittedAllOfFive();
-            one.core.damaged(List.of(new LostEntryRange(4, 4, true, false)));
+            one.core.corrupt(List.of(new LostEntryRange(4, 4, true, false)));
             one.core.needSnapshot(2);
             one.core.needSnapshot(4);
 
-            one.core.damaged(List.of());
+            one.core.corrupt(List.of());
 
             one.tickFor(5_000);
             assertThat(one.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -583,12 +583,12 @@ class LostEntriesTest {
         @Test
         void whatIsGivenUpWithASnapshotIsRememberedWhileItIsTakenOver() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
-            one.core.damaged(List.of(new LostEntryRange(4, 6, false, false)));
+            one.core.corrupt(List.of(new LostEntryRange(4, 6, false, false)));
             assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
             one.settle();
             assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
 
-            one.core.damaged(List.of());
+            one.core.corrupt(List.of());
             one.receive(THREE, vote(3, 3, 1));
             one.settle();
             one.core.installed(5, 2, Optional.empty());
@@ -606,7 +606,7 @@ class LostEntriesTest {
             one.settle();
             one.receive(TWO, append(3, 8, 3, 8, List.of()));
             one.settle();
-            one.core.damaged(List.of(new LostEntryRange(7, 8, false, false)));
+            one.core.corrupt(List.of(new LostEntryRange(7, 8, false, false)));
             one.tickFor(5_000);
 
             one.receive(THREE, vote(9, 6, 3));
@@ -619,7 +619,7 @@ class LostEntriesTest {
         @Test
         void aSnapshotThatEndsAmongLostEntriesIsFetchedAndTakenOver() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2, 2, 2);
-            one.core.damaged(List.of(new LostEntryRange(5, 7, false, false)));
+            one.core.corrupt(List.of(new LostEntryRange(5, 7, false, false)));
 
             one.receive(TWO, new RaftMessage.SnapshotOffer(3, 6, 2));
 
@@ -639,7 +639,7 @@ class LostEntriesTest {
         @Test
         void theTermOfALostEntryIsNoLowerThanThatOfWhatIsCommittedInFrontOfIt() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
-            one.core.damaged(List.of(new LostEntryRange(4, 7, false, false)));
+            one.core.corrupt(List.of(new LostEntryRange(4, 7, false, false)));
             answerTo(one, append(3, 3, 1, 5, entries(4, 3, 3)));
             List<IndexedMembership> memberships = List.of(one.core.membership().orElseThrow());
 
@@ -653,7 +653,7 @@ class LostEntriesTest {
         @Test
         void aLostEntryThatMustHaveBeenOfAnEarlierTermThanTheLeadersIsReplacedAtOnce() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
-            one.core.damaged(List.of(new LostEntryRange(4, 6, false, false)));
+            one.core.corrupt(List.of(new LostEntryRange(4, 6, false, false)));
             answerTo(one, append(3, 3, 1, 5, entries(4, 3, 3)));
 
             assertThat(one.core.lastIndex()).isEqualTo(5);
@@ -676,7 +676,7 @@ class LostEntriesTest {
             one.receive(TWO, vote(4, 4, 2));
             one.settle();
 
-            assertThat(one.lastTo(TWO, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(one.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
     }
 }

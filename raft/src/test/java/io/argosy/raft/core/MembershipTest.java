@@ -13,7 +13,6 @@ import static io.argosy.raft.core.CoreUnderTest.restored;
 import static io.argosy.raft.core.CoreUnderTest.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.ChangeRejection.Reason;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
@@ -22,6 +21,7 @@ import io.argosy.raft.MembershipChange.AddLearner;
 import io.argosy.raft.MembershipChange.Promote;
 import io.argosy.raft.MembershipChange.Remove;
 import io.argosy.raft.MembershipChange.SetPriority;
+import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.RaftStatus.PeerStatus;
@@ -74,27 +74,27 @@ class MembershipTest {
     }
 
     private static long change(CoreUnderTest one, MembershipChange change) {
-        ChangeDecision decision = one.core.changeMembership(change, one.now());
-        assertThat(decision).isInstanceOf(ChangeDecision.Appended.class);
-        return ((ChangeDecision.Appended) decision).index();
+        RaftAdminDecision decision = one.core.changeMembership(change, one.now());
+        assertThat(decision).isInstanceOf(RaftAdminDecision.Appended.class);
+        return ((RaftAdminDecision.Appended) decision).index();
     }
 
     private static Reason refusal(CoreUnderTest one, MembershipChange change) {
         long last = one.core.lastIndex();
-        ChangeDecision decision = one.core.changeMembership(change, one.now());
-        assertThat(decision).isInstanceOf(ChangeDecision.Rejected.class);
+        RaftAdminDecision decision = one.core.changeMembership(change, one.now());
+        assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
         assertThat(one.core.lastIndex()).isEqualTo(last);
-        return ((ChangeDecision.Rejected) decision).why().reason();
+        return ((RaftAdminDecision.Rejected) decision).why().reason();
     }
 
-    private static ChangeDecision judged(CoreUnderTest one, MembershipChange change) {
+    private static RaftAdminDecision judged(CoreUnderTest one, MembershipChange change) {
         return one.core.validate(change, one.now());
     }
 
     private static Reason judgedRefusal(CoreUnderTest one, MembershipChange change) {
-        ChangeDecision decision = judged(one, change);
-        assertThat(decision).isInstanceOf(ChangeDecision.Rejected.class);
-        return ((ChangeDecision.Rejected) decision).why().reason();
+        RaftAdminDecision decision = judged(one, change);
+        assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
+        return ((RaftAdminDecision.Rejected) decision).why().reason();
     }
 
     private static LogEntry configEntry(long index, long term, Membership membership) {
@@ -255,7 +255,7 @@ class MembershipTest {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4).following(4);
 
             assertThat(one.core.changeMembership(new AddLearner(FOURTH), one.now()))
-                    .isEqualTo(new ChangeDecision.NotLeader(Optional.of(TWO)));
+                    .isEqualTo(new RaftAdminDecision.NotLeader(Optional.of(TWO)));
         }
 
         @Test
@@ -336,8 +336,8 @@ class MembershipTest {
             long term = one.core.term();
             Membership before = inForce(one);
 
-            assertThat(judged(one, new Remove(ONE))).isEqualTo(new ChangeDecision.Allowed(before.without(ONE)));
-            assertThat(judged(one, new Remove(TWO))).isEqualTo(new ChangeDecision.Allowed(before.without(TWO)));
+            assertThat(judged(one, new Remove(ONE))).isEqualTo(new RaftAdminDecision.Allowed(before.without(ONE)));
+            assertThat(judged(one, new Remove(TWO))).isEqualTo(new RaftAdminDecision.Allowed(before.without(TWO)));
             completeFrom(one, THREE, 2);
             assertThat(judgedRefusal(one, new Remove(ONE))).isEqualTo(Reason.HOLLOW);
             assertThat(judgedRefusal(one, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
@@ -364,7 +364,7 @@ class MembershipTest {
 
             assertThat(judgedRefusal(one, new Remove(ONE))).isEqualTo(Reason.QUORUM_AT_RISK);
             assertThat(judgedRefusal(one, new Remove(TWO))).isEqualTo(Reason.QUORUM_AT_RISK);
-            assertThat(judged(one, new Remove(THREE))).isInstanceOf(ChangeDecision.Allowed.class);
+            assertThat(judged(one, new Remove(THREE))).isInstanceOf(RaftAdminDecision.Allowed.class);
         }
 
         @Test
@@ -373,7 +373,7 @@ class MembershipTest {
             one.receive(TWO, append(1, 1, 0, 1, entries(2, 1)));
             one.settle();
 
-            assertThat(judged(one, new Remove(THREE))).isEqualTo(new ChangeDecision.NotLeader(Optional.of(TWO)));
+            assertThat(judged(one, new Remove(THREE))).isEqualTo(new RaftAdminDecision.NotLeader(Optional.of(TWO)));
         }
 
         /** A new leader doesn't know what the others hold until they have told it. */
@@ -811,7 +811,7 @@ class MembershipTest {
 
             assertThat(one.core.term()).isEqualTo(1);
             assertThat(one.sentTo(THREE, VoteResponse.class))
-                    .extracting(VoteResponse::refusal)
+                    .extracting(VoteResponse::rejection)
                     .containsExactly(VoteRejection.UNKNOWN_MEMBER, VoteRejection.UNKNOWN_MEMBER);
         }
 
@@ -890,10 +890,10 @@ class MembershipTest {
     class Transfers {
 
         private Reason refusal(CoreUnderTest one, ReplicaId target) {
-            ChangeDecision decision = one.core.transferLeadership(Optional.of(target), one.now());
-            assertThat(decision).isInstanceOf(ChangeDecision.Rejected.class);
+            RaftAdminDecision decision = one.core.transferLeadership(Optional.of(target), one.now());
+            assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
             assertThat(one.core.transferTarget()).isEmpty();
-            return ((ChangeDecision.Rejected) decision).why().reason();
+            return ((RaftAdminDecision.Rejected) decision).why().reason();
         }
 
         @Test
@@ -901,7 +901,7 @@ class MembershipTest {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
 
             assertThat(one.core.transferLeadership(Optional.of(THREE), one.now()))
-                    .isEqualTo(new ChangeDecision.TransferStarted(THREE));
+                    .isEqualTo(new RaftAdminDecision.TransferStarted(THREE));
             one.take();
 
             assertThat(one.sentTo(THREE, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
@@ -983,7 +983,7 @@ class MembershipTest {
             assertThat(refusal(one, THREE)).isEqualTo(Reason.UNREACHABLE);
             assertThat(one.core.transferLeadership(Optional.empty(), one.now()))
                     .isInstanceOfSatisfying(
-                            ChangeDecision.Rejected.class,
+                            RaftAdminDecision.Rejected.class,
                             refused -> assertThat(refused.why().reason()).isEqualTo(Reason.NO_SUCCESSOR));
         }
 
@@ -1004,7 +1004,7 @@ class MembershipTest {
             one.receive(TWO, new AppendResponse(1, 12, false, last, 0, 0, last - 10_000, false));
 
             assertThat(one.core.transferLeadership(Optional.of(TWO), one.now()))
-                    .isEqualTo(new ChangeDecision.TransferStarted(TWO));
+                    .isEqualTo(new RaftAdminDecision.TransferStarted(TWO));
         }
 
         @Test
@@ -1013,8 +1013,8 @@ class MembershipTest {
             one.core.transferLeadership(Optional.of(TWO), one.now());
 
             assertThat(MembershipTest.refusal(one, new AddLearner(FOURTH))).isEqualTo(Reason.TRANSFER_UNDER_WAY);
-            ChangeDecision again = one.core.transferLeadership(Optional.of(THREE), one.now());
-            assertThat(again).isInstanceOf(ChangeDecision.Rejected.class);
+            RaftAdminDecision again = one.core.transferLeadership(Optional.of(THREE), one.now());
+            assertThat(again).isInstanceOf(RaftAdminDecision.Rejected.class);
             assertThat(one.core.transferTarget()).contains(TWO);
         }
 
@@ -1026,7 +1026,7 @@ class MembershipTest {
             one.accept(THREE, 13, one.core.lastIndex());
 
             assertThat(one.core.transferLeadership(Optional.empty(), one.now()))
-                    .isEqualTo(new ChangeDecision.TransferStarted(THREE));
+                    .isEqualTo(new RaftAdminDecision.TransferStarted(THREE));
         }
 
         @Test
@@ -1037,7 +1037,7 @@ class MembershipTest {
             one.accept(THREE, 13, one.core.lastIndex());
 
             assertThat(one.core.transferLeadership(Optional.empty(), one.now()))
-                    .isEqualTo(new ChangeDecision.TransferStarted(TWO));
+                    .isEqualTo(new RaftAdminDecision.TransferStarted(TWO));
         }
     }
 
@@ -1061,7 +1061,7 @@ class MembershipTest {
             three.receive(ONE, request);
             three.settle();
 
-            assertThat(request.hollow()).isTrue();
+            assertThat(request.backfilling()).isTrue();
             assertThat(three.lastTo(ONE, VoteResponse.class).granted()).isFalse();
             assertThat(three.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
         }
@@ -1090,7 +1090,7 @@ class MembershipTest {
 
             one.tickFor(2_000);
 
-            assertThat(one.lastTo(THREE, VoteRequest.class).hollow()).isFalse();
+            assertThat(one.lastTo(THREE, VoteRequest.class).backfilling()).isFalse();
         }
 
         @Test

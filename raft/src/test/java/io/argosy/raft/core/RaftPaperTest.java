@@ -274,7 +274,7 @@ class RaftPaperTest {
             one.settle();
 
             assertThat(one.core.role()).isEqualTo(RaftRole.LEADER);
-            assertThat(one.lastTo(THREE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LEADER_ALIVE);
+            assertThat(one.lastTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
         }
 
         /** R13: a candidate whom the leader asked to campaign is not held back by stickiness. */
@@ -439,7 +439,7 @@ class RaftPaperTest {
             one.take();
             three.receive(ONE, one.lastTo(THREE, VoteRequest.class));
             three.take();
-            assertThat(three.lastTo(ONE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LEADER_ALIVE);
+            assertThat(three.lastTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
             one.receive(THREE, three.lastTo(ONE, VoteResponse.class));
             three.core.peerLost(TWO, three.now());
             one.sent.clear();
@@ -459,7 +459,7 @@ class RaftPaperTest {
             three.receive(ONE, new VoteRequest(5, 9, 4, true, false, true, false));
             three.settle();
 
-            assertThat(three.lastTo(ONE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LEADER_ALIVE);
+            assertThat(three.lastTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
         }
 
         @Test
@@ -470,7 +470,7 @@ class RaftPaperTest {
             three.receive(ONE, new VoteRequest(5, 2, 4, true, false, true, false));
             three.take();
 
-            assertThat(three.lastTo(ONE, VoteResponse.class).refusal()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(three.lastTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
             assertThat(three.lastTo(ONE, VoteRequest.class).preVote()).isTrue();
         }
 
@@ -686,7 +686,7 @@ class RaftPaperTest {
         @Test
         void damagedEntryThatIsNotCommittedIsNotAcknowledged() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 4, 0, 4, 4);
-            one.core.damaged(List.of(new LostEntryRange(3, 3, true, false)));
+            one.core.corrupt(List.of(new LostEntryRange(3, 3, true, false)));
 
             one.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
             one.settle();

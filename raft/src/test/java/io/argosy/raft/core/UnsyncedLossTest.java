@@ -35,7 +35,7 @@ class UnsyncedLossTest {
     private static VoteRejection refusalOf(CoreUnderTest one, long term, long lastIndex, long lastTerm) {
         one.receive(THREE, vote(term, lastIndex, lastTerm));
         one.settle();
-        return one.lastTo(THREE, VoteResponse.class).refusal();
+        return one.lastTo(THREE, VoteResponse.class).rejection();
     }
 
     private static AppendResponse answerTo(CoreUnderTest one, RaftMessage.AppendRequest request) {

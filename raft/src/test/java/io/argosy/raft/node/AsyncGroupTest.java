@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.core.LogEnd;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
-import io.argosy.raft.storage.LocalStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -59,9 +59,9 @@ class AsyncGroupTest {
         assertThat(result).isInstanceOf(RaftAdminResult.Done.class);
     }
 
-    private LocalStore afterLossOfPower(int replica) throws IOException {
+    private DiskReplicaStore afterLossOfPower(int replica) throws IOException {
         FaultyDisk left = disk(replica).crash();
-        return LocalStore.openStepped(
+        return DiskReplicaStore.openStepped(
                 left, replicas.folderOf(id(replica)), storage(RaftConfig.FlushMode.FSYNC), UUID::randomUUID);
     }
 
@@ -77,7 +77,7 @@ class AsyncGroupTest {
 
         int whole = 0;
         for (int i = 1; i <= 3; i++) {
-            try (LocalStore store = afterLossOfPower(i)) {
+            try (DiskReplicaStore store = afterLossOfPower(i)) {
                 if (store.log().lastIndex() >= index) {
                     assertThat(store.hardState().reached()).isEqualTo(LogEnd.NONE);
                     whole++;
@@ -99,7 +99,7 @@ class AsyncGroupTest {
                 .until(() -> replicas.node(follower).status().appliedIndex() >= index);
         assertThat(replicas.node(follower).status().membership().orElseThrow().isAsync())
                 .isTrue();
-        try (LocalStore store = afterLossOfPower(follower)) {
+        try (DiskReplicaStore store = afterLossOfPower(follower)) {
             assertThat(store.hardState().reached().isUnknown()).isTrue();
         }
     }

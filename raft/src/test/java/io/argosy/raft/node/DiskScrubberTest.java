@@ -11,8 +11,8 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.core.HardState;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
-import io.argosy.raft.storage.LocalStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,13 +38,13 @@ class DiskScrubberTest {
     private final Random random = new Random(3);
     private final FaultyDisk disk = new FaultyDisk(random);
     private final TreeMap<String, String> stateFiles = new TreeMap<>();
-    private LocalStore store = open();
+    private DiskReplicaStore store = open();
     private long nowNanos = 77;
     private int damageTold;
 
-    private LocalStore open() {
+    private DiskReplicaStore open() {
         try {
-            return LocalStore.openStepped(
+            return DiskReplicaStore.openStepped(
                     disk,
                     FOLDER,
                     new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 256 << 10, 0),
@@ -134,7 +134,7 @@ class DiskScrubberTest {
         run(scrub, 1);
 
         assertThat(disk.operations()).isEqualTo(operations);
-        assertThat(scrub.status().damaged()).isZero();
+        assertThat(scrub.status().corrupt()).isZero();
         assertThat(scrub.status().totalBytes()).isGreaterThan(2_000_000);
         assertThat(scrub.status().doneBytes()).isEqualTo(scrub.status().totalBytes());
         assertThat(scrub.status().running()).isFalse();
@@ -188,7 +188,7 @@ class DiskScrubberTest {
         assertThat(damageTold).isEqualTo(1);
         assertThat(store.log().damage()).hasSize(1);
         ScrubStatus found = scrub.status();
-        assertThat(found.damaged()).isEqualTo(1);
+        assertThat(found.corrupt()).isEqualTo(1);
         assertThat(found.repaired()).isZero();
         assertThat(found.open()).singleElement().asString().contains(SEALED);
         store.log().truncateFrom(2);
@@ -270,7 +270,7 @@ class DiskScrubberTest {
                 assertThat(scrub.status().open()).isEmpty();
                 DiskScrubber again = scrub(RaftConfig.ScrubConfig.DEFAULT);
                 run(again, 1);
-                assertThat(again.status().damaged()).as(name + " at " + at).isZero();
+                assertThat(again.status().corrupt()).as(name + " at " + at).isZero();
             }
         }
         HardState vote = store.hardState();
@@ -306,7 +306,7 @@ class DiskScrubberTest {
 
         run(scrub, 1);
 
-        assertThat(scrub.status().damaged()).isEqualTo(1);
+        assertThat(scrub.status().corrupt()).isEqualTo(1);
         assertThat(scrub.status().open()).containsExactly("000034.sst: block checksum mismatch");
         scrub.restart(nowNanos);
         scrub.begin(0, nowNanos);
@@ -332,7 +332,7 @@ class DiskScrubberTest {
         run(scrub, 2);
 
         assertThat(store.log().damage()).isEmpty();
-        assertThat(scrub.status().damaged()).isZero();
+        assertThat(scrub.status().corrupt()).isZero();
     }
 
     private void append(long index) throws IOException {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
-import io.argosy.raft.storage.LocalStore;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ class LastTurnTest {
         ReplicaEventLoop replica = new ReplicaEventLoop(
                 CONFIG,
                 disk,
-                LocalStore.openStepped(disk, CONFIG.dataFolder(), CONFIG.storage(), UUID::randomUUID),
+                DiskReplicaStore.openStepped(disk, CONFIG.dataFolder(), CONFIG.storage(), UUID::randomUUID),
                 new ListMachine(),
                 new MemoryNetwork().transport(SELF),
                 TestEnvironments.of(

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
-import io.argosy.raft.storage.LocalStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -24,13 +24,14 @@ class LogApplierTest {
 
     private final AtomicInteger wakes = new AtomicInteger();
     private final ListMachine machine = new ListMachine();
-    private LocalStore store;
+    private DiskReplicaStore store;
     private LogApplier applier;
 
     @BeforeEach
     void open() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
-        store = LocalStore.openStepped(disk, Path.of("/store"), RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
+        store = DiskReplicaStore.openStepped(
+                disk, Path.of("/store"), RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
         LogTailCache tail = new LogTailCache(Long.MAX_VALUE);
         tail.add(
                 LongStream.rangeClosed(1, 9)

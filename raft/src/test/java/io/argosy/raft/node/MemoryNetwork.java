@@ -3,7 +3,7 @@ package io.argosy.raft.node;
 import io.argosy.raft.Membership;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.RaftMessage;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import io.argosy.raft.transport.PeerTransport;
 import java.util.HashSet;
 import java.util.Map;
@@ -116,7 +116,8 @@ final class MemoryNetwork {
         }
 
         @Override
-        public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId peer, BulkTransfer.Request request) {
+        public CompletableFuture<BulkTransferMessages.Response> bulk(
+                ReplicaId peer, BulkTransferMessages.Request request) {
             return reach(peer)
                     .map(l -> l.bulk(self, request))
                     .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("unreachable")));

@@ -12,9 +12,9 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
 import io.argosy.raft.storage.DiskFullException;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
-import io.argosy.raft.storage.LocalStore;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -58,8 +58,8 @@ class MissingLogFetcherTest {
         void run() throws IOException;
     }
 
-    private LocalStore open(FaultyDisk where) throws IOException {
-        return LocalStore.openStepped(
+    private DiskReplicaStore open(FaultyDisk where) throws IOException {
+        return DiskReplicaStore.openStepped(
                 where,
                 FOLDER,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0),
@@ -67,13 +67,13 @@ class MissingLogFetcherTest {
     }
 
     /** All stores hold the same entries in files of the same size. */
-    private LocalStore filled(FaultyDisk where) throws IOException {
+    private DiskReplicaStore filled(FaultyDisk where) throws IOException {
         return filled(where, Long.MAX_VALUE);
     }
 
     /** As {@link #filled(FaultyDisk)}, but from the index on the entries are of another leader. */
-    private LocalStore filled(FaultyDisk where, long otherFrom) throws IOException {
-        LocalStore store = open(where);
+    private DiskReplicaStore filled(FaultyDisk where, long otherFrom) throws IOException {
+        DiskReplicaStore store = open(where);
         store.adopt("g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
         for (long index = store.log().lastIndex() + 1; index <= LAST; index++) {
             store.log().append(List.of(index < otherFrom ? entry(index) : entryOfAnotherLeader(index)));
@@ -93,7 +93,7 @@ class MissingLogFetcherTest {
     }
 
     /** Firsts of the files, in order. */
-    private static List<Long> files(LocalStore store) {
+    private static List<Long> files(DiskReplicaStore store) {
         List<Long> firsts = new ArrayList<>();
         for (long index = store.log().firstIndex(); index <= LAST; index++) {
             long first = store.log().segmentStart(index);
@@ -106,7 +106,7 @@ class MissingLogFetcherTest {
 
     /** Fills it and closes it again, so that its files can be hurt. */
     private List<Long> filesOfFilled(FaultyDisk where) throws IOException {
-        try (LocalStore store = filled(where)) {
+        try (DiskReplicaStore store = filled(where)) {
             return files(store);
         }
     }
@@ -120,11 +120,11 @@ class MissingLogFetcherTest {
         where.flip(FOLDER.resolve(String.format(Locale.ROOT, "%020d.log", firstIndexOfFile)), 8_192 + 300, 4);
     }
 
-    private MissingLogFetcher fetch(LocalStore store, LocalStore peer) {
+    private MissingLogFetcher fetch(DiskReplicaStore store, DiskReplicaStore peer) {
         return fetch(store, peer, peer);
     }
 
-    private MissingLogFetcher fetch(LocalStore store, LocalStore first, LocalStore second) {
+    private MissingLogFetcher fetch(DiskReplicaStore store, DiskReplicaStore first, DiskReplicaStore second) {
         Map<ReplicaId, PeerLogServer> sources = Map.of(
                 FIRST_PEER, new PeerLogServer(first.log(), () -> committedByPeers, () -> {}),
                 SECOND_PEER, new PeerLogServer(second.log(), () -> committedByPeers, () -> {}));
@@ -132,11 +132,11 @@ class MissingLogFetcherTest {
                 store,
                 new BulkFetchClient() {
                     @Override
-                    public void send(ReplicaId from, BulkTransfer.Request request, CompletionHandler receiver) {
-                        Optional<BulkTransfer.Response> answer = down.contains(from)
+                    public void send(ReplicaId from, BulkTransferMessages.Request request, CompletionHandler receiver) {
+                        Optional<BulkTransferMessages.Response> answer = down.contains(from)
                                 ? Optional.empty()
                                 : Optional.of(Objects.requireNonNull(sources.get(from))
-                                        .read((BulkTransfer.ReadLog) request));
+                                        .read((BulkTransferMessages.ReadLog) request));
                         answers.add(() -> receiver.receive(answer));
                     }
 
@@ -194,12 +194,12 @@ class MissingLogFetcherTest {
         }
     }
 
-    private void repair(LocalStore store, LocalStore peer) throws IOException {
+    private void repair(DiskReplicaStore store, DiskReplicaStore peer) throws IOException {
         repair(store, peer, peer);
     }
 
     /** For longer than all takes that can be repaired. */
-    private void repair(LocalStore store, LocalStore first, LocalStore second) throws IOException {
+    private void repair(DiskReplicaStore store, DiskReplicaStore first, DiskReplicaStore second) throws IOException {
         MissingLogFetcher fetch = fetch(store, first, second);
         fetch.check(nowNanos);
         run(fetch, 10);
@@ -221,8 +221,8 @@ class MissingLogFetcherTest {
 
     @Test
     void aRepairThatCouldNotBeginForWantOfSpaceBeginsOnceThereIsSome() throws IOException {
-        try (LocalStore peer = filled(peerDisk);
-                LocalStore store = filled(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk);
+                DiskReplicaStore store = filled(disk)) {
             damage(files(store).get(2));
             store.log().verify();
             MissingLogFetcher fetch = fetch(store, peer);
@@ -243,11 +243,11 @@ class MissingLogFetcherTest {
      * other entries there, the second the same ones: only the same ones may be taken.
      */
     private void assertThatOnlyTheSameEntryIsTaken(long committedHere, long committedThere) throws IOException {
-        try (LocalStore store = filled(disk)) {
+        try (DiskReplicaStore store = filled(disk)) {
             List<Long> files = files(store);
             long lost = files.get(files.size() - 2);
-            try (LocalStore another = filled(new FaultyDisk(random), lost);
-                    LocalStore same = filled(peerDisk)) {
+            try (DiskReplicaStore another = filled(new FaultyDisk(random), lost);
+                    DiskReplicaStore same = filled(peerDisk)) {
                 committed = Math.max(committedHere, lost - 1);
                 committedByPeers = Math.max(committedThere, lost - 1);
                 damage(lost);
@@ -286,8 +286,8 @@ class MissingLogFetcherTest {
      * the state covers it.
      */
     private void assertThatNothingIsLeftOut(ReplicaId... silent) throws IOException {
-        try (LocalStore peer = filled(peerDisk);
-                LocalStore store = filled(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk);
+                DiskReplicaStore store = filled(disk)) {
             long lost = files(store).get(1);
             peer.log().trim(files(store).get(3) - 1);
             damage(lost);
@@ -325,8 +325,8 @@ class MissingLogFetcherTest {
 
     @Test
     void whatNobodyCanGiveDoesNotKeepTheRestFromBeingRepaired() throws IOException {
-        try (LocalStore peer = filled(peerDisk);
-                LocalStore store = filled(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk);
+                DiskReplicaStore store = filled(disk)) {
             List<Long> files = files(store);
             damage(files.get(1));
             damage(files.get(3));
@@ -342,7 +342,8 @@ class MissingLogFetcherTest {
     }
 
     /** An entry of the file. */
-    private void loseHereAndThere(LocalStore store, LocalStore peer, long firstIndexOfFile) throws IOException {
+    private void loseHereAndThere(DiskReplicaStore store, DiskReplicaStore peer, long firstIndexOfFile)
+            throws IOException {
         damage(disk, firstIndexOfFile);
         store.log().verify();
         damage(peerDisk, firstIndexOfFile);
@@ -351,9 +352,9 @@ class MissingLogFetcherTest {
 
     @Test
     void olderLogIsFetchedThoughDamageStays() throws IOException {
-        try (LocalStore peer = filled(peerDisk);
-                LocalStore second = filled(new FaultyDisk(random));
-                LocalStore store = filled(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk);
+                DiskReplicaStore second = filled(new FaultyDisk(random));
+                DiskReplicaStore store = filled(disk)) {
             List<Long> files = files(store);
             store.log().trim(files.get(2) - 1);
             loseHereAndThere(store, peer, files.get(4));
@@ -368,9 +369,9 @@ class MissingLogFetcherTest {
 
     @Test
     void anEntryThatOneHasLostAndTheOtherHasTrimmedIsLeftOut() throws IOException {
-        try (LocalStore peer = filled(peerDisk);
-                LocalStore second = filled(new FaultyDisk(random));
-                LocalStore store = filled(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk);
+                DiskReplicaStore second = filled(new FaultyDisk(random));
+                DiskReplicaStore store = filled(disk)) {
             List<Long> files = files(store);
             loseHereAndThere(store, peer, files.get(1));
             second.log().trim(files.get(3) - 1);
@@ -390,8 +391,8 @@ class MissingLogFetcherTest {
         loseHeaders(files.get(0));
         droppable = LAST;
         neededFrom = files.get(1);
-        try (LocalStore peer = filled(peerDisk);
-                LocalStore store = open(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk);
+                DiskReplicaStore store = open(disk)) {
             peer.log().trim(files.get(3) - 1);
 
             repair(store, peer);
@@ -399,7 +400,7 @@ class MissingLogFetcherTest {
             assertThat(store.log().damage()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(files.get(1));
         }
-        try (LocalStore store = open(disk)) {
+        try (DiskReplicaStore store = open(disk)) {
             assertThat(store.log().damage()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(files.get(1));
         }
@@ -412,9 +413,9 @@ class MissingLogFetcherTest {
         droppable = LAST;
         neededFrom = 4;
         assertThat(files.get(1)).isEqualTo(5);
-        try (LocalStore peer = filled(peerDisk);
-                LocalStore second = filled(new FaultyDisk(random));
-                LocalStore store = open(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk);
+                DiskReplicaStore second = filled(new FaultyDisk(random));
+                DiskReplicaStore store = open(disk)) {
             // Entry 2, which follows the membership.
             peerDisk.flip(FOLDER.resolve(String.format(Locale.ROOT, "%020d.log", 1)), 8_192 + 512 + 300, 4);
             peer.log().verify();
@@ -430,8 +431,8 @@ class MissingLogFetcherTest {
 
     @Test
     void theAnswerToAQuestionFromBeforeASnapshotIsNobodysAnswer() throws IOException {
-        try (LocalStore peer = filled(peerDisk);
-                LocalStore store = filled(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk);
+                DiskReplicaStore store = filled(disk)) {
             List<Long> files = files(store);
             damage(files.get(2));
             store.log().verify();
@@ -453,17 +454,17 @@ class MissingLogFetcherTest {
     @Test
     void whoLostTheTermInFrontItselfDoesNotGiveItForADamagedFile() throws IOException {
         List<Long> files;
-        try (LocalStore peer = filled(peerDisk);
-                LocalStore store = filled(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk);
+                DiskReplicaStore store = filled(disk)) {
             files = files(peer);
             store.log().trim(files.get(3) - 1);
         }
         loseHeaders(files.get(3));
         loseHeaders(peerDisk, files.get(2));
         neededFrom = files.get(3);
-        try (LocalStore hurt = open(peerDisk);
-                LocalStore whole = filled(new FaultyDisk(random));
-                LocalStore store = open(disk)) {
+        try (DiskReplicaStore hurt = open(peerDisk);
+                DiskReplicaStore whole = filled(new FaultyDisk(random));
+                DiskReplicaStore store = open(disk)) {
             repair(store, hurt);
             assertThat(store.log().damage()).hasSize(1);
 
@@ -478,9 +479,9 @@ class MissingLogFetcherTest {
     void whoLostTheTermInFrontItselfDoesNotGiveItForOlderLog() throws IOException {
         List<Long> files = filesOfFilled(peerDisk);
         loseHeaders(peerDisk, files.get(2));
-        try (LocalStore hurt = open(peerDisk);
-                LocalStore whole = filled(new FaultyDisk(random));
-                LocalStore store = filled(disk)) {
+        try (DiskReplicaStore hurt = open(peerDisk);
+                DiskReplicaStore whole = filled(new FaultyDisk(random));
+                DiskReplicaStore store = filled(disk)) {
             store.log().trim(files.get(4) - 1);
             repair(store, hurt);
             assertThat(store.log().firstIndex()).isEqualTo(files.get(4));
@@ -498,9 +499,9 @@ class MissingLogFetcherTest {
      */
     @Test
     void theOnlyFileOfALogComesBackWithTheTermThatWasInFrontOfIt() throws IOException {
-        try (LocalStore peer = filled(peerDisk)) {
+        try (DiskReplicaStore peer = filled(peerDisk)) {
             long only;
-            try (LocalStore store = filled(disk)) {
+            try (DiskReplicaStore store = filled(disk)) {
                 only = files(store).get(files(store).size() - 1);
                 store.log().trim(only - 1);
                 assertThat(store.log().firstIndex()).isEqualTo(only);
@@ -512,12 +513,12 @@ class MissingLogFetcherTest {
             loseHeaders(only);
             neededFrom = only;
             committed = committedByPeers = LAST + 1;
-            try (LocalStore store = open(disk)) {
+            try (DiskReplicaStore store = open(disk)) {
                 repair(store, peer);
                 assertThat(store.log().damage()).isEmpty();
             }
 
-            try (LocalStore store = open(disk)) {
+            try (DiskReplicaStore store = open(disk)) {
                 assertThat(store.log().damage()).isEmpty();
                 assertThat(store.log().terms().get(0)).isEqualTo(new TermStart(only - 1, termOf(only - 1)));
                 neededFrom = 1;
@@ -530,13 +531,13 @@ class MissingLogFetcherTest {
     /** The applied entries are in no file any more: their terms are unknown here, and no entry follows them. */
     @Test
     void aLostEndOfTheLogComesBackWhateverTermsItWasOf() throws IOException {
-        try (LocalStore peer = filled(peerDisk)) {
+        try (DiskReplicaStore peer = filled(peerDisk)) {
             for (long index = LAST + 1; index <= LAST + 3; index++) {
                 peer.log().append(List.of(withTerm(index, 9)));
             }
             peer.log().sync();
             committed = committedByPeers = LAST + 3;
-            try (LocalStore store = filled(disk)) {
+            try (DiskReplicaStore store = filled(disk)) {
                 store.restored(LAST + 3);
 
                 repair(store, peer);
@@ -546,7 +547,7 @@ class MissingLogFetcherTest {
                 store.log().append(List.of(withTerm(LAST + 4, 9)));
                 store.log().sync();
             }
-            try (LocalStore store = open(disk)) {
+            try (DiskReplicaStore store = open(disk)) {
                 assertThat(store.log().damage()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
                 // The header of the last file says what was guessed: it must not be the first one.
@@ -558,18 +559,18 @@ class MissingLogFetcherTest {
 
     @Test
     void neighbouringFilesWhoseHeadersAreLostComeBackAsOneAndAreGone() throws IOException {
-        try (LocalStore peer = filled(peerDisk)) {
+        try (DiskReplicaStore peer = filled(peerDisk)) {
             List<Long> files;
-            try (LocalStore store = filled(disk)) {
+            try (DiskReplicaStore store = filled(disk)) {
                 files = files(store);
             }
             loseHeaders(files.get(2));
             loseHeaders(files.get(3));
-            try (LocalStore store = open(disk)) {
+            try (DiskReplicaStore store = open(disk)) {
                 repair(store, peer);
                 assertThat(store.log().damage()).isEmpty();
             }
-            try (LocalStore store = open(disk)) {
+            try (DiskReplicaStore store = open(disk)) {
                 assertThat(store.log().damage()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
             }
@@ -580,14 +581,14 @@ class MissingLogFetcherTest {
     void aFileWhoseHeaderIsLostIsGoneOnceTheLogIsTruncatedInFrontOfIt() throws IOException {
         List<Long> files = filesOfFilled(disk);
         loseHeaders(files.get(2));
-        try (LocalStore store = open(disk)) {
+        try (DiskReplicaStore store = open(disk)) {
             store.log().truncateFrom(files.get(1) + 1);
             for (long index = files.get(1) + 1; index <= LAST; index++) {
                 store.log().append(List.of(withTerm(index, 9)));
             }
             store.log().sync();
         }
-        try (LocalStore store = open(disk)) {
+        try (DiskReplicaStore store = open(disk)) {
             assertThat(store.log().damage()).isEmpty();
             assertThat(store.log().lastIndex()).isEqualTo(LAST);
         }
@@ -599,15 +600,15 @@ class MissingLogFetcherTest {
         List<Long> files = filesOfFilled(disk);
         long index = files.get(1) - 3;
         loseHeaders(files.get(0));
-        try (LocalStore store = open(disk)) {
+        try (DiskReplicaStore store = open(disk)) {
             store.log().truncateFrom(index, termOf(index - 1));
             for (long next = index; next <= LAST; next++) {
                 store.log().append(List.of(entryOfAnotherLeader(next)));
                 store.log().sync();
             }
         }
-        try (LocalStore peer = filled(peerDisk, index);
-                LocalStore store = open(disk)) {
+        try (DiskReplicaStore peer = filled(peerDisk, index);
+                DiskReplicaStore store = open(disk)) {
             assertThat(store.log().damage()).hasSize(1);
 
             repair(store, peer);
@@ -615,7 +616,7 @@ class MissingLogFetcherTest {
             assertThat(store.log().damage()).isEmpty();
             assertThat(store.log().terms()).isEqualTo(peer.log().terms());
         }
-        try (LocalStore store = open(disk)) {
+        try (DiskReplicaStore store = open(disk)) {
             assertThat(store.log().damage()).isEmpty();
             assertThat(store.log().lastIndex()).isEqualTo(LAST);
         }
@@ -625,16 +626,16 @@ class MissingLogFetcherTest {
     @Test
     void aLogThatIsLostAsAWholeGoesOnBehindATermThatTheLeaderKnows() throws IOException {
         long only;
-        try (LocalStore store = filled(disk)) {
+        try (DiskReplicaStore store = filled(disk)) {
             only = files(store).get(files(store).size() - 1);
             store.log().trim(only - 1);
         }
         loseHeaders(only);
-        try (LocalStore store = open(disk)) {
+        try (DiskReplicaStore store = open(disk)) {
             store.log().truncateFrom(only, termOf(only - 1));
         }
 
-        try (LocalStore store = open(disk)) {
+        try (DiskReplicaStore store = open(disk)) {
             assertThat(store.log().damage()).isEmpty();
             assertThat(store.log().lastIndex()).isEqualTo(only - 1);
             assertThat(store.log().terms()).containsExactly(new TermStart(only - 1, termOf(only - 1)));
@@ -647,7 +648,7 @@ class MissingLogFetcherTest {
      */
     @Test
     void aFileBegunBehindALostEndDoesNotBecomeTheFirstWhileTheTermInFrontOfItIsLost() throws IOException {
-        try (LocalStore store = filled(disk)) {
+        try (DiskReplicaStore store = filled(disk)) {
             long lastFile = store.log().segmentStart(LAST);
             store.restored(LAST + 3);
             store.log().append(List.of(withTerm(LAST + 4, 9)));
@@ -663,7 +664,7 @@ class MissingLogFetcherTest {
     void aFileBegunInTimeBecomesTheFirstAlthoughTheOneInFrontOfItIsLost() throws IOException {
         List<Long> files = filesOfFilled(disk);
         loseHeaders(files.get(2));
-        try (LocalStore store = open(disk)) {
+        try (DiskReplicaStore store = open(disk)) {
             store.log().trim(files.get(3) - 1);
 
             assertThat(store.log().firstIndex()).isEqualTo(files.get(3));

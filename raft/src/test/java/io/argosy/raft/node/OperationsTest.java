@@ -4,9 +4,9 @@ import static io.argosy.raft.node.Replicas.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.raft.ChangeRejection.Reason;
 import io.argosy.raft.Membership;
 import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode.AdminOperations;
@@ -69,7 +69,7 @@ class OperationsTest {
             replicas.startStranger(4);
 
             done(replicas, o -> o.addLearner(id(4), replicas.addressOf(4), "client=x"));
-            assertThat(replicas.node(4).status().stranger()).isTrue();
+            assertThat(replicas.node(4).status().nonMember()).isTrue();
             done(replicas, o -> o.promote(id(4)));
 
             replicas.awaitCommands(commands::equals);
@@ -77,7 +77,7 @@ class OperationsTest {
             assertThat(membership(replicas).voter(id(4)).orElseThrow().services())
                     .isEqualTo("client=x");
             await().atMost(Replicas.PATIENCE)
-                    .until(() -> !replicas.node(4).status().stranger());
+                    .until(() -> !replicas.node(4).status().nonMember());
         }
     }
 
@@ -117,7 +117,7 @@ class OperationsTest {
             assertThat(refusal(replicas, o -> o.addLearner(id(removed), "127.0.0.1:1", "")))
                     .isEqualTo(Reason.ID_RETIRED);
             await().atMost(Replicas.PATIENCE)
-                    .until(() -> replicas.node(removed).status().stranger());
+                    .until(() -> replicas.node(removed).status().nonMember());
         }
     }
 

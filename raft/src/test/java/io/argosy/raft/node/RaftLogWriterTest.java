@@ -10,8 +10,8 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
 import io.argosy.raft.core.LogEnd;
 import io.argosy.raft.core.RaftOutput.PersistRequest;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
-import io.argosy.raft.storage.LocalStore;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -44,8 +44,8 @@ class RaftLogWriterTest {
                 storage);
     }
 
-    private static LocalStore open(FaultyDisk disk, SplittableRandom random) throws IOException {
-        return LocalStore.openStepped(
+    private static DiskReplicaStore open(FaultyDisk disk, SplittableRandom random) throws IOException {
+        return DiskReplicaStore.openStepped(
                 disk, FOLDER, CONFIG.storage(), () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
@@ -58,11 +58,11 @@ class RaftLogWriterTest {
         return new PersistRequest(index, 1, Optional.empty(), OptionalLong.empty(), 0, List.of(entry), List.of());
     }
 
-    private static RaftLogWriter writer(FaultyDisk disk, LocalStore store) throws IOException {
+    private static RaftLogWriter writer(FaultyDisk disk, DiskReplicaStore store) throws IOException {
         return writer(CONFIG, disk, store);
     }
 
-    private static RaftLogWriter writer(RaftConfig config, FaultyDisk disk, LocalStore store) throws IOException {
+    private static RaftLogWriter writer(RaftConfig config, FaultyDisk disk, DiskReplicaStore store) throws IOException {
         MemoryNetwork network = new MemoryNetwork();
         return new RaftLogWriter(
                 config,
@@ -89,7 +89,7 @@ class RaftLogWriterTest {
                 () -> {});
     }
 
-    private static RaftLogWriter writerThatDidNotSync(FaultyDisk disk, LocalStore store) throws IOException {
+    private static RaftLogWriter writerThatDidNotSync(FaultyDisk disk, DiskReplicaStore store) throws IOException {
         RaftLogWriter writer = writer(disk, store);
         writer.async(true);
         writer.persist(write(1));
@@ -110,7 +110,7 @@ class RaftLogWriterTest {
             writer.step();
             assertThat(writer.persistedSequence()).isEqualTo(2);
 
-            try (LocalStore left = open(disk.crash(), random)) {
+            try (DiskReplicaStore left = open(disk.crash(), random)) {
                 assertThat(left.log().lastIndex()).as("seed %d", seed).isEqualTo(2);
                 assertThat(left.log().damage()).as("seed %d", seed).isEmpty();
                 assertThat(left.hardState().reached()).as("seed %d", seed).isEqualTo(LogEnd.NONE);
@@ -118,10 +118,10 @@ class RaftLogWriterTest {
         }
     }
 
-    private static LocalStore trimmedStore(FaultyDisk disk, RaftConfig.StorageConfig storage) throws IOException {
+    private static DiskReplicaStore trimmedStore(FaultyDisk disk, RaftConfig.StorageConfig storage) throws IOException {
         SplittableRandom random = new SplittableRandom(1);
-        LocalStore store =
-                LocalStore.openStepped(disk, FOLDER, storage, () -> new UUID(random.nextLong(), random.nextLong()));
+        DiskReplicaStore store = DiskReplicaStore.openStepped(
+                disk, FOLDER, storage, () -> new UUID(random.nextLong(), random.nextLong()));
         for (int i = 1; i <= 40; i++) {
             store.log().append(write(i).entries());
             store.log().sync();
@@ -135,7 +135,7 @@ class RaftLogWriterTest {
     void aLogAtItsLimitKeepsFilesForLater() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         RaftConfig.StorageConfig limited = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 20 << 10);
-        LocalStore store = trimmedStore(disk, limited);
+        DiskReplicaStore store = trimmedStore(disk, limited);
 
         RaftLogWriter writer = writer(config(limited), disk, store);
 
@@ -147,7 +147,8 @@ class RaftLogWriterTest {
     @Test
     void filesThatAreKeptForLaterGoBeforeAWriteWaitsForSpace() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
-        LocalStore store = trimmedStore(disk, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0));
+        DiskReplicaStore store =
+                trimmedStore(disk, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 10, 0));
         RaftLogWriter writer = writer(disk, store);
         assertThat(disk.list(FOLDER)).anyMatch(name -> name.endsWith(".spare"));
 
@@ -181,7 +182,7 @@ class RaftLogWriterTest {
                     // The power is gone.
                 }
 
-                try (LocalStore left = open(disk.crash(), random)) {
+                try (DiskReplicaStore left = open(disk.crash(), random)) {
                     assertThat(left.hardState().term())
                             .as("seed %d, operation %d", seed, cut)
                             .isGreaterThanOrEqualTo(left.log().lastIndex());
@@ -197,7 +198,7 @@ class RaftLogWriterTest {
             FaultyDisk disk = new FaultyDisk(random);
             writerThatDidNotSync(disk, open(disk, random));
 
-            try (LocalStore left = open(disk.crash(), random)) {
+            try (DiskReplicaStore left = open(disk.crash(), random)) {
                 assertThat(left.hardState().reached().isUnknown())
                         .as("seed %d", seed)
                         .isTrue();
@@ -217,7 +218,7 @@ class RaftLogWriterTest {
             writer.trim(1);
             writer.step();
 
-            try (LocalStore left = open(disk.crash(), random)) {
+            try (DiskReplicaStore left = open(disk.crash(), random)) {
                 assertThat(left.log().lastIndex()).as("seed %d", seed).isEqualTo(2);
                 assertThat(left.log().damage()).as("seed %d", seed).isEmpty();
             }
@@ -239,7 +240,7 @@ class RaftLogWriterTest {
             assertThat(writer.persistedSequence()).isEqualTo(4);
             writer.step();
 
-            try (LocalStore left = open(disk.crash(), random)) {
+            try (DiskReplicaStore left = open(disk.crash(), random)) {
                 assertThat(left.log().lastIndex()).as("seed %d", seed).isEqualTo(4);
             }
         }

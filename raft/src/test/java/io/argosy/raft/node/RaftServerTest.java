@@ -228,12 +228,12 @@ class RaftServerTest {
 
             UUID group = replicas.node(2).bootstrap().join();
 
-            assertThat(before.stranger()).isTrue();
+            assertThat(before.nonMember()).isTrue();
             assertThat(before.groupUuid()).isEmpty();
             replicas.leader();
             for (int number : replicas.numbers()) {
                 assertThat(replicas.node(number).status().groupUuid()).contains(group);
-                assertThat(replicas.node(number).status().stranger()).isFalse();
+                assertThat(replicas.node(number).status().nonMember()).isFalse();
             }
             assertThat(replicas.node(3).bootstrap().join()).isEqualTo(group);
         }
@@ -265,8 +265,8 @@ class RaftServerTest {
                     .hasCauseInstanceOf(RaftNode.BootstrapException.class)
                     .hasMessageContaining("replica 1 at")
                     .hasMessageContaining("is not empty");
-            assertThat(replicas.node(2).status().stranger()).isTrue();
-            assertThat(replicas.node(3).status().stranger()).isTrue();
+            assertThat(replicas.node(2).status().nonMember()).isTrue();
+            assertThat(replicas.node(3).status().nonMember()).isTrue();
             assertThat(replicas.all()).noneMatch(node -> node.status().leading());
         }
     }

@@ -148,14 +148,14 @@ class RepairTest {
                     .until(() -> node.scrubStatus().finished() == 2
                             && node.scrubStatus().open().isEmpty());
             awaitWhole(node, leader);
-            assertThat(node.scrubStatus().damaged()).isGreaterThanOrEqualTo(5);
+            assertThat(node.scrubStatus().corrupt()).isGreaterThanOrEqualTo(5);
             assertThat(node.scrubStatus().repaired())
-                    .isEqualTo(node.scrubStatus().damaged());
+                    .isEqualTo(node.scrubStatus().corrupt());
             assertThat(replicas.exitCodes).isEmpty();
             replicas.stop(hurt);
             RaftServer again = replicas.start(hurt);
             await().atMost(Replicas.PATIENCE).until(() -> again.scrubStatus().finished() == 1);
-            assertThat(again.scrubStatus().damaged()).isZero();
+            assertThat(again.scrubStatus().corrupt()).isZero();
             awaitWhole(again, leader);
         }
     }
@@ -283,7 +283,7 @@ class RepairTest {
             await().atMost(Replicas.PATIENCE)
                     .until(() -> node.status().damage().isEmpty()
                             && node.status().appliedIndex() >= all
-                            && !node.status().hollow());
+                            && !node.status().backfilling());
             assertThat(node.log().readBlocking(20, 1).get(0).index()).isEqualTo(20);
             replicas.commit("last");
             replicas.awaitCommands(commands -> commands.contains("last"));
@@ -315,7 +315,7 @@ class RepairTest {
 
             awaitWhole(node, leader);
             assertThat(node.status().firstIndex()).isEqualTo(leader.status().firstIndex());
-            assertThat(node.status().hollow()).isFalse();
+            assertThat(node.status().backfilling()).isFalse();
             replicas.machine(behind).makeDurable();
             assertThatTheNextStartFindsItWhole(replicas, behind);
             assertThat(replicas.exitCodes).isEmpty();

@@ -3,15 +3,15 @@ package io.argosy.raft.node;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.raft.FreePort;
-import io.argosy.raft.GroupClock;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FileSystemDisk;
-import io.argosy.raft.storage.LocalStore;
 import io.argosy.raft.transport.GrpcPeerTransport;
 import io.argosy.raft.transport.PeerTransport;
 import io.argosy.wire.auth.ClusterSecret;
@@ -160,7 +160,7 @@ final class Replicas implements AutoCloseable {
         ReplicaId replica = id(number);
         RaftConfig config = config(replica);
         Disk disk = disks.getOrDefault(replica, new FileSystemDisk());
-        LocalStore store = LocalStore.open(disk, config.dataFolder(), config.storage(), UUID::randomUUID);
+        DiskReplicaStore store = DiskReplicaStore.open(disk, config.dataFolder(), config.storage(), UUID::randomUUID);
         StateMachine machine =
                 machines.get(replica) instanceof ListMachine before ? before.reopened() : makeMachine.get();
         PeerTransport transport = network.map(n -> n.transport(replica))
@@ -171,7 +171,7 @@ final class Replicas implements AutoCloseable {
                         CREDENTIALS,
                         new SecureRandom(),
                         System::nanoTime,
-                        new GroupClock(InstantSource.system(), System::nanoTime),
+                        new MajorityWallClock(InstantSource.system(), System::nanoTime),
                         new DeferredServiceRegistry()));
         RaftEnvironment surroundings = TestEnvironments.of(
                 this::nanos,

@@ -10,9 +10,9 @@ import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftRole;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FileSystemDisk;
-import io.argosy.raft.storage.LocalStore;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -63,7 +63,7 @@ class SnapshotTakeoverTest {
 
     private long snapshotIndex;
 
-    private record Node(ReplicaId id, ReplicaEventLoop replica, LocalStore store, ListMachine machine) {
+    private record Node(ReplicaId id, ReplicaEventLoop replica, DiskReplicaStore store, ListMachine machine) {
 
         boolean leads() {
             return replica.status().role() == RaftRole.LEADER;
@@ -155,12 +155,12 @@ class SnapshotTakeoverTest {
                 .isInstanceOf(NotCommittedException.class);
         assertThat(deposed.replica.log().cached(index)).isEmpty();
 
-        CompletableFuture<BulkTransfer.Response> toPeer =
-                deposed.replica.bulk().serve(leader.id, new BulkTransfer.ReadLog(index, index, SEGMENT_BYTES));
+        CompletableFuture<BulkTransferMessages.Response> toPeer =
+                deposed.replica.bulk().serve(leader.id, new BulkTransferMessages.ReadLog(index, index, SEGMENT_BYTES));
         deposed.replica.bulk().step();
         assertThat(toPeer.getNow(null))
                 .isInstanceOfSatisfying(
-                        BulkTransfer.LogChunk.class,
+                        BulkTransferMessages.LogChunk.class,
                         part -> assertThat(part.committedIndex()).isEqualTo(committedIndex));
 
         commit(leader, "after the snapshot");
@@ -183,8 +183,8 @@ class SnapshotTakeoverTest {
                 new RaftConfig.StorageConfig(
                         RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0, RaftConfig.ScrubConfig.NEVER));
         Disk disk = new FileSystemDisk();
-        LocalStore store =
-                LocalStore.openStepped(disk, config.dataFolder(), config.storage(), () -> new UUID(7, id.value()));
+        DiskReplicaStore store = DiskReplicaStore.openStepped(
+                disk, config.dataFolder(), config.storage(), () -> new UUID(7, id.value()));
         ListMachine machine = new ListMachine();
         ReplicaEventLoop replica = new ReplicaEventLoop(
                 config,

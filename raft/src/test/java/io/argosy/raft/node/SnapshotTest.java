@@ -7,9 +7,9 @@ import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FileSystemDisk;
-import io.argosy.raft.storage.LocalStore;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -159,8 +159,8 @@ class SnapshotTest {
         }
     }
 
-    private LocalStore openedStore() throws IOException {
-        return LocalStore.openStepped(
+    private DiskReplicaStore openedStore() throws IOException {
+        return DiskReplicaStore.openStepped(
                 new FileSystemDisk(),
                 folder,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30),
@@ -169,21 +169,21 @@ class SnapshotTest {
 
     @Test
     void aReplicaThatAppliedNothingGivesNoSnapshotAndGoesOn() throws Exception {
-        try (LocalStore store = openedStore()) {
+        try (DiskReplicaStore store = openedStore()) {
             ListMachine machine = new ListMachine();
             PeerSnapshotServer source = new PeerSnapshotServer(machine, store);
 
             assertThat(source.open(1))
                     .isInstanceOfSatisfying(
-                            BulkTransfer.Rejected.class,
-                            refused -> assertThat(refused.reason()).isEqualTo(BulkTransfer.Reason.LATER));
+                            BulkTransferMessages.Rejected.class,
+                            refused -> assertThat(refused.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));
 
             assertThat(source.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
             store.log().append(List.of(first));
             store.log().sync();
             machine.apply(List.of(first));
-            assertThat(source.open(2)).isInstanceOf(BulkTransfer.OpenedSnapshot.class);
+            assertThat(source.open(2)).isInstanceOf(BulkTransferMessages.OpenedSnapshot.class);
             source.drop();
         }
     }
@@ -191,7 +191,7 @@ class SnapshotTest {
     /** R25: an entry that is lost may have changed the membership, which a snapshot names. */
     @Test
     void aReplicaWhoseLogIsDamagedGivesNoSnapshot() throws Exception {
-        try (LocalStore store = openedStore()) {
+        try (DiskReplicaStore store = openedStore()) {
             ListMachine machine = new ListMachine();
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
             machine.apply(List.of(first));
@@ -200,8 +200,8 @@ class SnapshotTest {
 
             assertThat(new PeerSnapshotServer(machine, store).open(1))
                     .isInstanceOfSatisfying(
-                            BulkTransfer.Rejected.class,
-                            refused -> assertThat(refused.reason()).isEqualTo(BulkTransfer.Reason.LATER));
+                            BulkTransferMessages.Rejected.class,
+                            refused -> assertThat(refused.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));
         }
     }
 }

@@ -9,8 +9,8 @@ import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
-import io.argosy.raft.storage.LocalStore;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -42,7 +42,7 @@ class UnfitLeaderTest {
 
     private final MemoryNetwork network = new MemoryNetwork();
     private final List<SteppedReplica> replicas = new ArrayList<>();
-    private final List<LocalStore> stores = new ArrayList<>();
+    private final List<DiskReplicaStore> stores = new ArrayList<>();
     private final List<Throwable> failures = new ArrayList<>();
     private long nowNanos;
 
@@ -72,7 +72,7 @@ class UnfitLeaderTest {
         if (config.self().equals(FIRST)) {
             disk.quota(QUOTA_BYTES);
         }
-        LocalStore store = LocalStore.openStepped(disk, config.dataFolder(), STORAGE, UUID::randomUUID);
+        DiskReplicaStore store = DiskReplicaStore.openStepped(disk, config.dataFolder(), STORAGE, UUID::randomUUID);
         stores.add(store);
         Runnable stepsAnyway = () -> {};
         SteppedReplica replica = new SteppedReplica(
@@ -94,7 +94,7 @@ class UnfitLeaderTest {
 
     @AfterEach
     void close() throws IOException {
-        for (LocalStore store : stores) {
+        for (DiskReplicaStore store : stores) {
             store.close();
         }
     }

@@ -10,7 +10,7 @@ import io.argosy.raft.core.RaftCore;
 import io.argosy.raft.core.RaftMessage;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.storage.SnapshotManifest;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -150,7 +150,7 @@ final class Checks {
     }
 
     /** E4: log that one replica gives to another. */
-    void given(SimulatedNode node, BulkTransfer.LogChunk part) {
+    void given(SimulatedNode node, BulkTransferMessages.LogChunk part) {
         for (LogEntry entry : part.entries()) {
             if (entry.index() <= part.committedIndex()) {
                 shown(node, entry, "the giver of log");

@@ -2,7 +2,7 @@ package io.argosy.raft.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.raft.ChangeRejection.Reason;
+import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftNode;
 import java.util.ArrayList;

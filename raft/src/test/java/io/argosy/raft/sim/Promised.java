@@ -8,8 +8,8 @@ import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.core.RestoredRaftState;
 import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.IncomingSnapshot;
-import io.argosy.raft.storage.LocalStore;
 import io.argosy.raft.storage.LogVerifier;
 import io.argosy.raft.storage.OutgoingSnapshot;
 import io.argosy.raft.storage.RaftLog;
@@ -49,7 +49,7 @@ final class Promised {
     /** Damage of which its store cannot tell whether it was acknowledged: it lost power in the middle of a batch. */
     private List<CorruptRange> doubtful = List.of();
 
-    private @Nullable LocalStore store;
+    private @Nullable DiskReplicaStore store;
 
     Promised(SimulatedNode node, Checks checks) {
         this.node = node;
@@ -133,7 +133,7 @@ final class Promised {
     }
 
     /** Compares the store as it was opened with what it had promised, then watches it. */
-    ReplicaStore watch(LocalStore opened, boolean damageable) throws IOException {
+    ReplicaStore watch(DiskReplicaStore opened, boolean damageable) throws IOException {
         store = opened;
         RaftLog log = opened.log();
         opened.publishedSnapshot()
@@ -226,10 +226,10 @@ final class Promised {
     }
 
     private final class Watched implements ReplicaStore {
-        private final LocalStore store;
+        private final DiskReplicaStore store;
         private final RaftLog log;
 
-        Watched(LocalStore store) {
+        Watched(DiskReplicaStore store) {
             this.store = store;
             this.log = new WatchedLog(store.log());
         }
@@ -357,8 +357,8 @@ final class Promised {
         }
 
         @Override
-        public void sealDamaged() throws IOException {
-            store.sealDamaged();
+        public void sealCorrupt() throws IOException {
+            store.sealCorrupt();
         }
 
         @Override

@@ -17,8 +17,8 @@ import io.argosy.raft.node.SteppedReplica;
 import io.argosy.raft.node.SteppedReplica.Wakes;
 import io.argosy.raft.node.TestEnvironments;
 import io.argosy.raft.storage.CorruptStoreException;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FaultyDisk;
-import io.argosy.raft.storage.LocalStore;
 import io.argosy.raft.storage.ReplicaStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -244,7 +244,7 @@ public final class SimulatedNode {
         }
         Life begun = new Life(++lives);
         try {
-            LocalStore store = LocalStore.openStepped(disk, folder(), config.storage(), this::uuid);
+            DiskReplicaStore store = DiskReplicaStore.openStepped(disk, folder(), config.storage(), this::uuid);
             ReplicaStore watched = promised.watch(store, damageable);
             diskFailed = false;
             if (store.publishedSnapshot().isEmpty()) {
@@ -415,7 +415,7 @@ public final class SimulatedNode {
         private final SteppedLane writer = new SteppedLane("log-writer", this::stepWriter, this::writerHasWork);
         private final SteppedLane applier = new SteppedLane("applier", this::stepApplier, this::applierHasWork);
         private final SteppedLane bulk = new SteppedLane("bulk", this::stepBulk, () -> true);
-        private @Nullable LocalStore store;
+        private @Nullable DiskReplicaStore store;
         private SteppedReplica replica;
         private boolean ended;
         private boolean writing;
@@ -768,7 +768,7 @@ public final class SimulatedNode {
     /** Nothing is damaged or missing here. */
     boolean isWhole() {
         RaftStatus status = replica().status();
-        return !status.hollow() && isScrubbed() && isUndamaged();
+        return !status.backfilling() && isScrubbed() && isUndamaged();
     }
 
     /** R32: all damage was found and repaired, so the next start finds none. */

@@ -7,7 +7,7 @@ import io.argosy.raft.core.RaftMessage;
 import io.argosy.raft.core.RaftMessage.AppendRequest;
 import io.argosy.raft.core.RaftMessage.AppendResponse;
 import io.argosy.raft.transport.BulkOnTheWire;
-import io.argosy.raft.transport.BulkTransfer;
+import io.argosy.raft.transport.BulkTransferMessages;
 import io.argosy.raft.transport.PeerTransport;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -316,12 +316,14 @@ final class Wires {
         }
 
         @Override
-        public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId peer, BulkTransfer.Request request) {
+        public CompletableFuture<BulkTransferMessages.Response> bulk(
+                ReplicaId peer, BulkTransferMessages.Request request) {
             return ask(peer, l -> l.bulk(node.id(), request).thenCompose(answer -> carry(world.node(peer), answer)));
         }
 
-        private CompletableFuture<BulkTransfer.Response> carry(SimulatedNode giver, BulkTransfer.Response answer) {
-            if (answer instanceof BulkTransfer.LogChunk part) {
+        private CompletableFuture<BulkTransferMessages.Response> carry(
+                SimulatedNode giver, BulkTransferMessages.Response answer) {
+            if (answer instanceof BulkTransferMessages.LogChunk part) {
                 world.checks().given(giver, part);
             }
             boolean garbled = swarm.has(FaultClass.GARBLE) && world.isStriking() && random.nextInt(8) == 0;

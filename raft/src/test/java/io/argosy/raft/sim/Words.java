@@ -50,13 +50,13 @@ final class Words {
                     + ", my log ends with " + entry(m.lastIndex(), m.lastTerm())
                     + (m.transfer() ? ", the leader asked me to" : "")
                     + (m.leaderLost() ? ", the leader has died" : "")
-                    + (m.hollow() ? ", I lack messages" : "")
+                    + (m.backfilling() ? ", I lack messages" : "")
                     + (m.givesUp() ? ", no replica has more entries" : "");
         } else if (message instanceof VoteResponse m) {
             String vote = m.preVote() ? "would vote" : "votes";
             return m.granted()
                     ? "yes, " + vote + " in term " + m.term()
-                    : "no, " + vote + " not, is in term " + m.term() + ": " + plain(m.refusal());
+                    : "no, " + vote + " not, is in term " + m.term() + ": " + plain(m.rejection());
         } else if (message instanceof AppendRequest m) {
             return entries(m.entries()) + " after " + entry(m.prevIndex(), m.prevTerm()) + ", committed up to "
                     + m.commitIndex() + ", leader of term " + m.term() + ", session " + m.session();

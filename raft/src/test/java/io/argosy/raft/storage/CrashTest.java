@@ -40,7 +40,7 @@ class CrashTest {
         final RaftConfig.StorageConfig config;
         final Supplier<UUID> uuids;
         FaultyDisk disk;
-        LocalStore store;
+        DiskReplicaStore store;
         Membership membership;
 
         /** {@code entries.get(0)} is index 1; trimmed ones stay in the list. */
@@ -66,7 +66,7 @@ class CrashTest {
         }
 
         void open() throws IOException {
-            store = LocalStore.openStepped(disk, FOLDER, config, uuids);
+            store = DiskReplicaStore.openStepped(disk, FOLDER, config, uuids);
         }
 
         void adopt() throws IOException {

@@ -38,11 +38,11 @@ class DamageTest {
     private final List<LogEntry> entries = new ArrayList<>();
     private FaultyDisk disk = new FaultyDisk(random);
 
-    private LocalStore open(FaultyDisk from) throws IOException {
-        return LocalStore.openStepped(from, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+    private DiskReplicaStore open(FaultyDisk from) throws IOException {
+        return DiskReplicaStore.openStepped(from, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
-    private void append(LocalStore store, int count, int bytes) throws IOException {
+    private void append(DiskReplicaStore store, int count, int bytes) throws IOException {
         List<LogEntry> batch = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             byte[] payload = new byte[bytes];
@@ -57,7 +57,7 @@ class DamageTest {
     /** Two sealed segments and one in use, everything durable. */
     @BeforeEach
     void writeAStory() throws IOException {
-        LocalStore store = adopt();
+        DiskReplicaStore store = adopt();
         for (int i = 0; i < 9; i++) {
             append(store, 1 + i % 3, 700);
             store.log().sync();
@@ -73,8 +73,8 @@ class DamageTest {
     }
 
     /** Entry 1 is the membership, the hard state is that of term 9. */
-    private LocalStore adopt() throws IOException {
-        LocalStore store = open(disk);
+    private DiskReplicaStore adopt() throws IOException {
+        DiskReplicaStore store = open(disk);
         Membership membership =
                 new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
         store.adopt("g", membership);
@@ -91,14 +91,14 @@ class DamageTest {
     /** Opens, reads, goes on, opens again. Returns whether damage was found. */
     private boolean checkOpens(FaultyDisk hurt, String what) throws IOException {
         boolean damaged;
-        LocalStore store = open(hurt);
+        DiskReplicaStore store = open(hurt);
         damaged = check(store, what);
         long last = store.log().lastIndex();
         store.log().append(List.of(LogEntry.of(last + 1, 50, EntryType.NOOP, ByteBuffer.allocate(0))));
         store.log().sync();
         store.close();
 
-        LocalStore again = open(hurt);
+        DiskReplicaStore again = open(hurt);
         assertThat(again.log().lastIndex()).as(what).isEqualTo(last + 1);
         assertThat(again.log().read(last + 1, 1).get(0).term()).as(what).isEqualTo(50);
         if (damaged) {
@@ -110,7 +110,7 @@ class DamageTest {
         return damaged;
     }
 
-    private boolean check(LocalStore store, String what) throws IOException {
+    private boolean check(DiskReplicaStore store, String what) throws IOException {
         RaftLog log = store.log();
         RestoredRaftState restored = store.restored(1);
         assertThat(restored.hardState()).as(what).isEqualTo(new HardState(9, Optional.of(new ReplicaId(1))));
@@ -140,7 +140,7 @@ class DamageTest {
         int damaged = 0;
         for (int marked = 0; marked < 2; marked++) {
             if (marked == 1) {
-                LocalStore store = open(disk);
+                DiskReplicaStore store = open(disk);
                 store.maintain();
                 store.close();
             }
@@ -170,7 +170,7 @@ class DamageTest {
     void noFlippedBitOfASmallLogIsServedOrDropsWhatWasAcknowledged() throws IOException {
         disk = new FaultyDisk(random);
         entries.clear();
-        LocalStore store = adopt();
+        DiskReplicaStore store = adopt();
         append(store, 2, 20);
         store.log().sync();
         store.log().truncateFrom(store.log().lastIndex());
@@ -220,7 +220,7 @@ class DamageTest {
 
     @Test
     void anOverwrittenSectorIsDamageAndNeverATornWrite() throws IOException {
-        LocalStore closed = open(disk);
+        DiskReplicaStore closed = open(disk);
         closed.maintain();
         closed.close();
         for (String name : logs(disk)) {
@@ -242,7 +242,7 @@ class DamageTest {
 
     @Test
     void aSegmentThatIsCutOrLostLeavesTheLogAsLongAsItWas() throws IOException {
-        LocalStore closed = open(disk);
+        DiskReplicaStore closed = open(disk);
         closed.maintain();
         closed.close();
         for (String name : logs(disk)) {
@@ -263,7 +263,7 @@ class DamageTest {
 
     @Test
     void aTornLastWriteAlwaysBoots() throws IOException {
-        LocalStore store = open(disk);
+        DiskReplicaStore store = open(disk);
         store.maintain();
         long synced = store.log().lastIndex();
         append(store, 3, 400);
@@ -273,7 +273,7 @@ class DamageTest {
         for (int cut = size; cut > size - 1536; cut--) {
             FaultyDisk hurt = disk.copy();
             hurt.cut(file, cut);
-            LocalStore cutStore = open(hurt);
+            DiskReplicaStore cutStore = open(hurt);
             assertThat(cutStore.log().damage()).isEmpty();
             assertThat(cutStore.log().lastIndex()).isIn(synced, synced + 3);
             cutStore.close();
@@ -283,7 +283,7 @@ class DamageTest {
     @Test
     void aLostSideFileCostsATailMarkOrAnIndexAndNothingElse() throws IOException {
         for (String name : disk.list(FOLDER)) {
-            if (name.endsWith(".index") || name.equals(LogTailMark.NAME)) {
+            if (name.endsWith(".index") || name.equals(DurableLogEndMark.NAME)) {
                 FaultyDisk hurt = disk.copy();
                 hurt.lose(FOLDER.resolve(name));
                 assertThat(checkOpens(hurt, name)).isFalse();
@@ -318,7 +318,7 @@ class DamageTest {
 
     @Test
     void verifyFindsDamageInASealedSegmentThatNobodyRead() throws IOException {
-        LocalStore store = open(disk);
+        DiskReplicaStore store = open(disk);
         String sealed = logs(disk).get(0);
         disk.flip(FOLDER.resolve(sealed), SegmentHeader.BYTES + 2000, 1);
         assertThat(store.log().damage()).isEmpty();
@@ -329,7 +329,7 @@ class DamageTest {
                 .singleElement()
                 .satisfies(d -> assertThat(d.file()).isEqualTo(sealed));
         store.close();
-        LocalStore again = open(disk);
+        DiskReplicaStore again = open(disk);
         assertThat(again.restored(0).electable()).isFalse();
         again.close();
     }
@@ -338,7 +338,7 @@ class DamageTest {
     @Test
     @Tag("R20")
     void whatIsKnownOfDamagedEntriesGoesWithTheirTruncation() throws IOException {
-        LocalStore store = open(disk);
+        DiskReplicaStore store = open(disk);
         Path file = FOLDER.resolve(logs(disk).get(logs(disk).size() - 1));
         long index = store.log().lastIndex() + 1;
         int before = appendAlone(store, file, index, 40);
@@ -361,14 +361,14 @@ class DamageTest {
         assertThat(store.log().termKnown(index)).isFalse();
         FaultyDisk later = disk.copy();
         store.close();
-        LocalStore again = open(later);
+        DiskReplicaStore again = open(later);
         assertThat(again.log().damage()).isNotEmpty();
         assertThat(again.log().termKnown(index)).isFalse();
         again.close();
     }
 
     /** Returns where its record begins in the last file. */
-    private int appendAlone(LocalStore store, Path lastFile, long index, long term) throws IOException {
+    private int appendAlone(DiskReplicaStore store, Path lastFile, long index, long term) throws IOException {
         int position = disk.content(lastFile).length;
         store.log().append(List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.allocate(300))));
         store.log().sync();
@@ -377,7 +377,7 @@ class DamageTest {
 
     @Test
     void entriesThatWereAppliedButAreGoneCountAsDamaged() throws IOException {
-        LocalStore store = open(disk);
+        DiskReplicaStore store = open(disk);
         long last = store.log().lastIndex();
 
         RestoredRaftState restored = store.restored(last + 5);
@@ -386,7 +386,7 @@ class DamageTest {
         assertThat(restored.electable()).isFalse();
         assertThatThrownBy(() -> store.log().read(last + 2, 1)).isInstanceOf(CorruptEntryException.class);
         store.close();
-        LocalStore again = open(disk);
+        DiskReplicaStore again = open(disk);
         assertThat(again.log().lastIndex()).isEqualTo(last + 5);
         assertThat(again.log().damage()).isNotEmpty();
         again.close();
@@ -394,7 +394,7 @@ class DamageTest {
 
     @Test
     void aMembershipWhoseEntryIsDamagedIsKnownAtTheNextStart() throws IOException {
-        LocalStore store = open(disk);
+        DiskReplicaStore store = open(disk);
         Membership founding = store.membership().orElseThrow();
         Membership later = new Membership(
                 founding.groupUuid(),
@@ -418,7 +418,7 @@ class DamageTest {
             damageRecords(FOLDER.resolve(sealed));
         }
 
-        LocalStore again = open(disk);
+        DiskReplicaStore again = open(disk);
 
         assertThat(again.log().damage()).isNotEmpty();
         assertThat(again.membership()).contains(later);
@@ -431,7 +431,7 @@ class DamageTest {
     @Test
     void theOnlyFileOfALogMayLoseTheFoundingMembership() throws IOException {
         disk = new FaultyDisk(random);
-        LocalStore store = open(disk);
+        DiskReplicaStore store = open(disk);
         byte[] recordedBefore = disk.content(FOLDER.resolve(MembershipFile.NAME));
         Membership founding =
                 new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
@@ -449,7 +449,7 @@ class DamageTest {
                 SegmentHeader.BYTES + SegmentRecordHeader.HEAD_BYTES + LogEntry.HEADER_BYTES,
                 1);
 
-        LocalStore again = open(disk);
+        DiskReplicaStore again = open(disk);
 
         assertThat(again.log().damage())
                 .singleElement()

@@ -32,12 +32,12 @@ class DirectWritesTest {
     private Path folder;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final WriteRateMeter rate = new WriteRateMeter(nanos::get);
-    private final List<DirectChannel> opened = new ArrayList<>();
+    private final HighWriteRateDetector rate = new HighWriteRateDetector(nanos::get);
+    private final List<DirectIoWriteChannel> opened = new ArrayList<>();
 
-    private FileSystemDisk disk(DirectChannel.Opener opener) {
+    private FileSystemDisk disk(DirectIoWriteChannel.Opener opener) {
         return new FileSystemDisk(DiskFullDetector.ofThisSystem(), rate, file -> {
-            DirectChannel channel = opener.open(file);
+            DirectIoWriteChannel channel = opener.open(file);
             opened.add(channel);
             return channel;
         });
@@ -46,7 +46,7 @@ class DirectWritesTest {
     private void assumeDirectIo() throws IOException {
         Path probe = Files.createFile(folder.resolve("probe"));
         try {
-            DirectChannel.open(probe).close();
+            DirectIoWriteChannel.open(probe).close();
         } catch (IOException e) {
             abort("the file system has no direct I/O: " + e);
         }
@@ -55,17 +55,18 @@ class DirectWritesTest {
     @Test
     void onlyLargeAppendsAtAHighRateAreDirect() throws IOException {
         assumeDirectIo();
-        try (DiskFile file = disk(DirectChannel::open).open(folder.resolve("file"), true)) {
+        try (DiskFile file = disk(DirectIoWriteChannel::open).open(folder.resolve("file"), true)) {
             for (int i = 0; i < 10; i++) {
-                nanos.addAndGet(WriteRateMeter.WINDOW_NANOS);
-                assertThat(file.directBlockBytes(WriteRateMeter.HIGH_BYTES - 1)).isEmpty();
+                nanos.addAndGet(HighWriteRateDetector.WINDOW_NANOS);
+                assertThat(file.directBlockBytes(HighWriteRateDetector.HIGH_BYTES - 1))
+                        .isEmpty();
             }
 
             assertThat(file.directBlockBytes(FileSystemDisk.DIRECT_BYTES_MIN)).isPresent();
             assertThat(file.directBlockBytes(FileSystemDisk.DIRECT_BYTES_MIN - 1))
                     .isEmpty();
 
-            nanos.addAndGet(WriteRateMeter.HOLD_NANOS - 1);
+            nanos.addAndGet(HighWriteRateDetector.HOLD_NANOS - 1);
             assertThat(file.directBlockBytes(1 << 20)).isPresent();
             nanos.incrementAndGet();
             assertThat(file.directBlockBytes(1 << 20)).isEmpty();
@@ -78,8 +79,8 @@ class DirectWritesTest {
         assumeDirectIo();
 
         appendAndReadBack(disk(file -> {
-            DirectChannel real = DirectChannel.open(file);
-            return new DirectChannel(real.channel(), real.blockBytes() * blocksPerUnit);
+            DirectIoWriteChannel real = DirectIoWriteChannel.open(file);
+            return new DirectIoWriteChannel(real.channel(), real.blockBytes() * blocksPerUnit);
         }));
 
         assertThat(opened).isNotEmpty().noneMatch(direct -> direct.channel().isOpen());
@@ -97,29 +98,30 @@ class DirectWritesTest {
         assumeDirectIo();
 
         // Java rejects writes that are not aligned to the real block size.
-        appendAndReadBack(
-                disk(file -> new DirectChannel(DirectChannel.open(file).channel(), 256)));
+        appendAndReadBack(disk(
+                file -> new DirectIoWriteChannel(DirectIoWriteChannel.open(file).channel(), 256)));
 
         assertThat(opened).isNotEmpty();
     }
 
     @Test
     void blocksAreAtLeastAPageAndAtMost64KiB() throws IOException {
-        assertThat(DirectChannel.alignmentFor(512)).isEqualTo(4096);
-        assertThat(DirectChannel.alignmentFor(16 << 10)).isEqualTo(16 << 10);
-        assertThatThrownBy(() -> DirectChannel.alignmentFor(128 << 10)).hasMessageContaining("131072");
-        assertThatThrownBy(() -> DirectChannel.alignmentFor(6000)).hasMessageContaining("6000");
+        assertThat(DirectIoWriteChannel.alignmentFor(512)).isEqualTo(4096);
+        assertThat(DirectIoWriteChannel.alignmentFor(16 << 10)).isEqualTo(16 << 10);
+        assertThatThrownBy(() -> DirectIoWriteChannel.alignmentFor(128 << 10)).hasMessageContaining("131072");
+        assertThatThrownBy(() -> DirectIoWriteChannel.alignmentFor(6000)).hasMessageContaining("6000");
     }
 
     /** The sizes make the staging buffer grow, overflow in the middle of an append, and shrink again. */
     private void appendAndReadBack(Disk disk) throws IOException {
-        rate.isHighAfter(WriteRateMeter.HIGH_BYTES);
+        rate.isHighAfter(HighWriteRateDetector.HIGH_BYTES);
         Random random = new Random(1);
         Path data = folder.resolve("store");
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 16 << 20, 0);
         int[][] appends = {{700}, {200_000, 5}, {100}, {300_001}, {3 << 20, 2 << 20}, {9 << 20}, {2 << 20}, {9}};
         List<LogEntry> written = new ArrayList<>();
-        try (LocalStore store = LocalStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
+        try (DiskReplicaStore store =
+                DiskReplicaStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
             store.adopt(
                     "g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
             for (int[] sizes : appends) {
@@ -133,7 +135,8 @@ class DirectWritesTest {
                 assertThatItHolds(store.log(), written.subList(from, written.size()));
             }
         }
-        try (LocalStore store = LocalStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
+        try (DiskReplicaStore store =
+                DiskReplicaStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
             store.log().verify();
             assertThat(store.log().damage()).isEmpty();
             assertThatItHolds(store.log(), written);

@@ -33,12 +33,12 @@ class FaultTest {
     private final Random random = new Random(1);
     private FaultyDisk disk = new FaultyDisk(random);
 
-    private LocalStore open(long segmentBytes) throws IOException {
+    private DiskReplicaStore open(long segmentBytes) throws IOException {
         return open(disk, segmentBytes);
     }
 
-    private LocalStore open(FaultyDisk from, long segmentBytes) throws IOException {
-        return LocalStore.openStepped(
+    private DiskReplicaStore open(FaultyDisk from, long segmentBytes) throws IOException {
+        return DiskReplicaStore.openStepped(
                 from,
                 FOLDER,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0),
@@ -59,7 +59,7 @@ class FaultTest {
         return result;
     }
 
-    private static void adopt(LocalStore store) throws IOException {
+    private static void adopt(DiskReplicaStore store) throws IOException {
         store.adopt("g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
     }
 
@@ -68,7 +68,7 @@ class FaultTest {
     void anIoErrorIsFinalWhateverItStrikes() throws IOException {
         for (int n = 1; n < 30; n++) {
             disk = new FaultyDisk(random);
-            LocalStore store = open(16 << 10);
+            DiskReplicaStore store = open(16 << 10);
             adopt(store);
             long acknowledged = 1;
             boolean failed = false;
@@ -96,7 +96,7 @@ class FaultTest {
             assertThat(failed).as("n=%d", n).isTrue();
             FaultyDisk after = disk.crash();
             disk = after;
-            LocalStore again = open(16 << 10);
+            DiskReplicaStore again = open(16 << 10);
             assertThat(again.log().lastIndex()).as("n=%d", n).isGreaterThanOrEqualTo(acknowledged);
             for (long i = again.log().firstIndex(); i <= acknowledged; i++) {
                 if (i > 1) {
@@ -113,7 +113,7 @@ class FaultTest {
     void aFailedVoteStopsTheStore() throws IOException {
         for (int n = 1; n <= 4; n++) {
             disk = new FaultyDisk(random);
-            LocalStore store = open(16 << 10);
+            DiskReplicaStore store = open(16 << 10);
             adopt(store);
             HardState vote = new HardState(1, Optional.of(new ReplicaId(2)));
             disk.failAt(n);
@@ -132,7 +132,7 @@ class FaultTest {
         int refused = 0;
         for (int quota = 30_000; quota < 60_000; quota += 377) {
             disk = new FaultyDisk(random);
-            LocalStore store = open(16 << 10);
+            DiskReplicaStore store = open(16 << 10);
             adopt(store);
             disk.quota(quota);
             long next = 2;
@@ -163,7 +163,7 @@ class FaultTest {
             }
             disk.quota(Long.MAX_VALUE);
             disk = disk.crash();
-            LocalStore again = open(16 << 10);
+            DiskReplicaStore again = open(16 << 10);
             assertThat(again.log().lastIndex()).isEqualTo(next - 1);
             assertThat(again.log().damage()).isEmpty();
             again.close();
@@ -174,7 +174,7 @@ class FaultTest {
     /** A write is torn in the middle of a record, and other entries are written in its place. */
     @Test
     void whatIsWrittenInPlaceOfATornWriteCanBeRead() throws IOException {
-        LocalStore store = open(1 << 20);
+        DiskReplicaStore store = open(1 << 20);
         adopt(store);
         Path file = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         int before = disk.content(file).length;
@@ -185,7 +185,7 @@ class FaultTest {
         }
         disk = disk.copy();
 
-        LocalStore again = open(1 << 20);
+        DiskReplicaStore again = open(1 << 20);
         assertThat(again.log().lastIndex()).isEqualTo(1);
         for (int i = 2; i < 42; i++) {
             again.log().append(entries(i, 1, 2, 3_000));
@@ -200,7 +200,7 @@ class FaultTest {
 
     @Test
     void aLogOpensOnAFullDiskWithoutTheIndexOfASegment() throws IOException {
-        try (LocalStore store = open(16 << 10)) {
+        try (DiskReplicaStore store = open(16 << 10)) {
             adopt(store);
             for (int i = 2; i < 60; i++) {
                 store.log().append(entries(i, 1, 1, 900));
@@ -212,7 +212,7 @@ class FaultTest {
                 .forEach(name -> disk.lose(FOLDER.resolve(name)));
         disk.fill(0);
 
-        try (LocalStore store = open(16 << 10)) {
+        try (DiskReplicaStore store = open(16 << 10)) {
             assertThat(store.log().lastIndex()).isEqualTo(59);
             assertThat(store.log().damage()).isEmpty();
         }
@@ -220,7 +220,7 @@ class FaultTest {
 
     @Test
     void readersNeverSeeAnEntryThatWasNotThere() throws Exception {
-        LocalStore store = open(64 << 10);
+        DiskReplicaStore store = open(64 << 10);
         adopt(store);
         RaftLog log = store.log();
         AtomicBoolean done = new AtomicBoolean();
@@ -267,7 +267,7 @@ class FaultTest {
 
     @Test
     void aReaderOvertakenByATruncationCallsNothingDamaged() throws IOException {
-        LocalStore store = open(64 << 10);
+        DiskReplicaStore store = open(64 << 10);
         adopt(store);
         RaftLog log = store.log();
         log.append(entries(2, 5, 1, 2000));
@@ -290,7 +290,7 @@ class FaultTest {
     }
 
     private long damagedIndex(FaultyDisk twin) throws IOException {
-        LocalStore store = open(twin, 64 << 10);
+        DiskReplicaStore store = open(twin, 64 << 10);
         store.log().verify();
         return store.log().damage().get(0).fromIndex();
     }
@@ -329,7 +329,7 @@ class FaultTest {
 
     @Test
     void aReadErrorIsAnErrorAndNotAnEmptyAnswer() throws IOException {
-        LocalStore store = open(64 << 10);
+        DiskReplicaStore store = open(64 << 10);
         adopt(store);
         store.log().append(entries(2, 3, 1, 100));
         disk.losePowerAt(1);
@@ -341,7 +341,7 @@ class FaultTest {
 
     @Test
     void batchesLargerThanOneRecordAndEntriesOfFullSizeAreRead() throws IOException {
-        LocalStore store = open(256L << 20);
+        DiskReplicaStore store = open(256L << 20);
         adopt(store);
         store.log().append(entries(2, 9, 1, 1 << 20));
         store.log().append(List.of(entry(11, 2, LogEntry.PAYLOAD_BYTES_MAX), entry(12, 3, 0), entry(13, 3, 5)));
@@ -364,17 +364,17 @@ class FaultTest {
     /** A killed process leaves its writes in the page cache; the next one counts them as its log. */
     @Test
     void whatAKilledProcessWroteIsDurableOnceItWasFoundAgain() throws IOException {
-        LocalStore store = open(64 << 10);
+        DiskReplicaStore store = open(64 << 10);
         adopt(store);
         store.saveHardState(new HardState(3, Optional.empty()));
         store.log().append(entries(2, 3, 3, 100));
         disk.processDied();
 
-        LocalStore again = open(64 << 10);
+        DiskReplicaStore again = open(64 << 10);
         long found = again.log().lastIndex();
         disk = disk.crash();
 
-        LocalStore afterPowerLoss = open(64 << 10);
+        DiskReplicaStore afterPowerLoss = open(64 << 10);
         assertThat(found).isEqualTo(4);
         assertThat(afterPowerLoss.log().lastIndex()).isEqualTo(found);
         assertThat(afterPowerLoss.log().damage()).isEmpty();
@@ -386,7 +386,7 @@ class FaultTest {
     void whatAFailedForceLeftInMemoryIsDurableOnceItWasFoundAgain() throws IOException {
         for (int failing = 1; failing <= 4; failing++) {
             disk = new FaultyDisk(new java.util.SplittableRandom(failing));
-            LocalStore store = open(64 << 10);
+            DiskReplicaStore store = open(64 << 10);
             adopt(store);
             disk.failAt(failing);
             try {
@@ -398,12 +398,12 @@ class FaultTest {
             }
             disk.processDied();
 
-            LocalStore again = open(64 << 10);
+            DiskReplicaStore again = open(64 << 10);
             long found = again.log().lastIndex();
             HardState vote = again.hardState();
             disk = disk.crash();
 
-            LocalStore afterPowerLoss = open(64 << 10);
+            DiskReplicaStore afterPowerLoss = open(64 << 10);
             assertThat(afterPowerLoss.log().lastIndex()).isEqualTo(found);
             assertThat(afterPowerLoss.hardState()).isEqualTo(vote);
             assertThat(afterPowerLoss.log().damage()).isEmpty();
@@ -418,7 +418,7 @@ class FaultTest {
             seedsThatLostPower = 0;
             for (int seed = 0; seed < 30; seed++) {
                 disk = new FaultyDisk(new java.util.SplittableRandom(seed));
-                LocalStore store = open(64 << 10);
+                DiskReplicaStore store = open(64 << 10);
                 adopt(store);
                 store.maintain();
                 store.log().append(entries(2, 3, 3, 700));
@@ -433,7 +433,7 @@ class FaultTest {
                 seedsThatLostPower += disk.powerLost() ? 1 : 0;
                 disk = disk.crash();
 
-                LocalStore again = open(64 << 10);
+                DiskReplicaStore again = open(64 << 10);
 
                 assertThat(again.log().damage())
                         .as("power lost in operation %s", failing)
@@ -452,7 +452,7 @@ class FaultTest {
             for (int n = 1; n < 70; n++) {
                 String where = "operation " + n + " by " + sectors + " sectors";
                 disk = new FaultyDisk(new java.util.SplittableRandom(n));
-                LocalStore store = open(16 << 10);
+                DiskReplicaStore store = open(16 << 10);
                 adopt(store);
                 disk.misdirectAt(n, sectors);
                 HardState vote = HardState.INITIAL;
@@ -468,7 +468,7 @@ class FaultTest {
                 }
                 disk = disk.crash();
 
-                LocalStore again = open(16 << 10);
+                DiskReplicaStore again = open(16 << 10);
                 again.log().verify();
 
                 assertThat(again.hardState()).as(where).isEqualTo(vote);
@@ -498,7 +498,7 @@ class FaultTest {
     @Tag("R33")
     void aTornEndIsGoneAndNothingOfItIsFoundBehindWhatIsWrittenThere() throws IOException {
         Path file = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
-        LocalStore store = open(64 << 10);
+        DiskReplicaStore store = open(64 << 10);
         adopt(store);
         store.log().append(entries(2, 1, 1, 20));
         store.log().sync();
@@ -513,14 +513,14 @@ class FaultTest {
             lost.force();
         }
 
-        LocalStore again = open(64 << 10);
+        DiskReplicaStore again = open(64 << 10);
         assertThat(again.log().lastIndex()).isEqualTo(2);
         again.log().append(entries(3, 3, 2, 20));
         again.log().sync();
         assertThat(disk.content(file).length).isGreaterThanOrEqualTo(end + SegmentRecordHeader.SECTOR_BYTES);
         disk = disk.copy();
 
-        try (LocalStore third = open(64 << 10)) {
+        try (DiskReplicaStore third = open(64 << 10)) {
             assertThat(third.log().damage()).isEmpty();
             assertThat(third.log().lastIndex()).isEqualTo(5);
             assertThat(third.log().read(5, 1).get(0).term()).isEqualTo(2);

@@ -33,13 +33,13 @@ class FileNameDigitMigrationTest {
 
     private FaultyDisk disk = new FaultyDisk(new Random(3));
 
-    private static LocalStore open(Disk disk, Path folder) throws IOException {
+    private static DiskReplicaStore open(Disk disk, Path folder) throws IOException {
         Random random = new Random(4);
-        return LocalStore.openStepped(disk, folder, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        return DiskReplicaStore.openStepped(disk, folder, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     private static void write(Disk disk, Path folder) throws IOException {
-        try (LocalStore store = open(disk, folder)) {
+        try (DiskReplicaStore store = open(disk, folder)) {
             for (long i = 1; i <= ENTRIES; i++) {
                 store.log().append(List.of(entry(i)));
                 store.log().sync();
@@ -72,7 +72,7 @@ class FileNameDigitMigrationTest {
     }
 
     private static void assertWhole(Disk disk, Path folder) throws IOException {
-        try (LocalStore store = open(disk, folder)) {
+        try (DiskReplicaStore store = open(disk, folder)) {
             assertThat(store.log().damage()).isEmpty();
             assertThat(store.log().firstIndex()).isEqualTo(1);
             assertThat(store.log().lastIndex()).isEqualTo(ENTRIES);
@@ -83,7 +83,7 @@ class FileNameDigitMigrationTest {
         assertThat(disk.list(folder)).allMatch(name -> name.matches("\\p{ASCII}+"));
     }
 
-    private static LogEntry read(LocalStore store, long index) {
+    private static LogEntry read(DiskReplicaStore store, long index) {
         try {
             return store.log().read(index, 1).get(0);
         } catch (IOException e) {

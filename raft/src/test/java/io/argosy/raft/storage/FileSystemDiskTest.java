@@ -32,7 +32,7 @@ class FileSystemDiskTest {
         Path file = folder.resolve("file");
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT)) {
-            channel.write(ColdFileReader.buffers(content.length)
+            channel.write(DirectIoFileReader.buffers(content.length)
                     .get()
                     .limit(content.length)
                     .put(0, content));
@@ -62,7 +62,7 @@ class FileSystemDiskTest {
                 ReopeningReadChannel channel = new ReopeningReadChannel(path, StandardOpenOption.READ)) {
             assertThat(readOnce(file)).isEqualTo(ByteBuffer.wrap(content));
 
-            ColdFileReader.PageCacheProbe pageCache = ColdFileReader.pageCacheOf(channel);
+            DirectIoFileReader.PageCacheProbe pageCache = DirectIoFileReader.pageCacheOf(channel);
             assertThat(pageCache.holds(content.length / 2)).isFalse();
             assertThat(pageCache.holds(content.length / 2)).isTrue();
         }

@@ -50,7 +50,7 @@ class KeeperFailureTest {
                 public void force() throws IOException {
                     boolean byKeeper = Thread.currentThread() != writer;
                     try {
-                        if (armed && byKeeper && name.equals(LogTailMark.NAME)) {
+                        if (armed && byKeeper && name.equals(DurableLogEndMark.NAME)) {
                             keeper = Thread.currentThread();
                             beforeTheKeeperFails();
                             throw new IOException("made to fail");
@@ -67,8 +67,9 @@ class KeeperFailureTest {
         }
     }
 
-    private LocalStore written(KeeperDisk disk) throws IOException {
-        LocalStore store = LocalStore.open(disk, folder, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
+    private DiskReplicaStore written(KeeperDisk disk) throws IOException {
+        DiskReplicaStore store =
+                DiskReplicaStore.open(disk, folder, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
         store.saveHardState(new HardState(4, Optional.empty()));
         store.allowUnsynced(true);
         disk.armed = true;
@@ -78,8 +79,8 @@ class KeeperFailureTest {
     }
 
     private HardState atTheNextStart() throws IOException {
-        try (LocalStore again =
-                LocalStore.open(new FileSystemDisk(), folder, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID)) {
+        try (DiskReplicaStore again = DiskReplicaStore.open(
+                new FileSystemDisk(), folder, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID)) {
             return again.hardState();
         }
     }
@@ -109,7 +110,7 @@ class KeeperFailureTest {
     @Test
     void theNoteUndoesNoVoteThatIsBeingSaved() throws IOException {
         DuringASave disk = new DuringASave();
-        try (LocalStore store = written(disk)) {
+        try (DiskReplicaStore store = written(disk)) {
             store.saveHardState(VOTED);
 
             await().until(() -> ((KeeperDisk) disk).keeper.getState() == Thread.State.TERMINATED);
@@ -142,7 +143,7 @@ class KeeperFailureTest {
     @Test
     void nobodyIsToldOfTheFailureBeforeItIsNoted() throws Exception {
         NoteHeldBack disk = new NoteHeldBack();
-        try (LocalStore store = written(disk)) {
+        try (DiskReplicaStore store = written(disk)) {
             disk.noting.await();
 
             store.log().sync();

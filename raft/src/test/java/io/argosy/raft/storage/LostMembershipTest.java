@@ -39,17 +39,17 @@ class LostMembershipTest {
         return new RaftMember(new ReplicaId(id), new UUID(0, id));
     }
 
-    private LocalStore open() throws IOException {
+    private DiskReplicaStore open() throws IOException {
         return open(disk);
     }
 
-    private LocalStore open(FaultyDisk from) throws IOException {
-        return LocalStore.openStepped(from, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+    private DiskReplicaStore open(FaultyDisk from) throws IOException {
+        return DiskReplicaStore.openStepped(from, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     @BeforeEach
     void aGroupWithSomeEntries() throws IOException {
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             store.adopt("g", founding);
             fill(store, 30);
         }
@@ -59,7 +59,7 @@ class LostMembershipTest {
         return LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]));
     }
 
-    private static void fill(LocalStore store, int count) throws IOException {
+    private static void fill(DiskReplicaStore store, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             store.log().append(List.of(command(store.log().lastIndex() + 1)));
             store.log().sync();
@@ -67,7 +67,7 @@ class LostMembershipTest {
     }
 
     /** Fills until the last file holds no more than the returned entry. */
-    private static long beginFile(LocalStore store) throws IOException {
+    private static long beginFile(DiskReplicaStore store) throws IOException {
         do {
             fill(store, 1);
         } while (store.log().segmentStart(store.log().lastIndex())
@@ -75,7 +75,7 @@ class LostMembershipTest {
         return store.log().lastIndex();
     }
 
-    private static long change(LocalStore store, Membership to) throws IOException {
+    private static long change(DiskReplicaStore store, Membership to) throws IOException {
         long index = store.log().lastIndex() + 1;
         store.log().append(List.of(LogEntry.of(index, 1, EntryType.CONFIG, to.encode())));
         store.log().sync();
@@ -91,7 +91,7 @@ class LostMembershipTest {
     /** The file that holds the change is unreadable. */
     private long changeAndLoseIt(Membership to) throws IOException {
         long file;
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             file = beginFile(store);
             change(store, to);
         }
@@ -103,7 +103,7 @@ class LostMembershipTest {
     void theMembershipOfALostEntryIsInForce() throws IOException {
         changeAndLoseIt(second);
         for (int start = 0; start < 3; start++) {
-            try (LocalStore store = open()) {
+            try (DiskReplicaStore store = open()) {
                 assertThat(store.log().damage()).isNotEmpty();
                 assertThat(store.membership()).contains(second);
                 fill(store, 40);
@@ -115,14 +115,14 @@ class LostMembershipTest {
     void itStaysInForceOnceItsEntryIsTrimmed() throws IOException {
         long lost = changeAndLoseIt(second);
         long next;
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             next = store.log().lastIndex() + 1;
             fill(store, 60);
             store.log().trim(store.log().lastIndex());
             assertThat(store.log().firstIndex()).isGreaterThan(next);
             assertThat(store.membership()).contains(second);
         }
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.log().firstIndex()).isGreaterThan(lost);
             assertThat(store.membership()).contains(second);
         }
@@ -131,14 +131,14 @@ class LostMembershipTest {
     @Test
     void itIsInForceAgainOnceALaterOneIsTruncated() throws IOException {
         long file = changeAndLoseIt(second);
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             fill(store, 1);
             long later = change(store, third);
             assertThat(store.membership()).contains(third);
             store.log().truncateFrom(later);
             assertThat(store.membership()).contains(second);
         }
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.log().damage().get(0).fromIndex()).isEqualTo(file);
             assertThat(store.membership()).contains(second);
         }
@@ -148,14 +148,14 @@ class LostMembershipTest {
     void twoChangesInALostFileLeaveTheOlderOneWhenTheNewerIsTruncated() throws IOException {
         long file;
         long later;
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             file = beginFile(store);
             change(store, second);
             later = change(store, third);
             store.log().truncateFrom(later);
         }
         loseHeaders(file);
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(second);
         }
     }
@@ -163,7 +163,7 @@ class LostMembershipTest {
     @Test
     void aTruncatedOneIsNotInForceWhenTheEntryInItsPlaceIsLost() throws IOException {
         long file;
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             file = beginFile(store);
             long index = change(store, second);
             store.log().truncateFrom(index);
@@ -172,7 +172,7 @@ class LostMembershipTest {
             assertThat(store.log().lastIndex()).isEqualTo(index);
         }
         loseHeaders(file);
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.log().damage().get(0).toIndex()).isEqualTo(file + 1);
             assertThat(store.membership()).contains(founding);
         }
@@ -180,10 +180,10 @@ class LostMembershipTest {
 
     @Test
     void oneThatNoLogHoldsAnyMoreIsNotInForce() throws IOException {
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             store.log().truncateFrom(change(store, second));
         }
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(founding);
             assertThat(store.restored(0).membership().orElseThrow().membership())
                     .isEqualTo(founding);
@@ -197,7 +197,7 @@ class LostMembershipTest {
         Path file;
         long endBytes;
         long index;
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             file = FOLDER.resolve(LogSegment.name(beginFile(store)) + LogSegment.SUFFIX);
             store.maintain();
             endBytes = store.log().sizeBytes();
@@ -209,14 +209,14 @@ class LostMembershipTest {
             cut = disk.copy();
         }
         cut.cut(file, (int) endBytes);
-        try (LocalStore store = open(cut)) {
+        try (DiskReplicaStore store = open(cut)) {
             assertThat(store.log().lastIndex()).isEqualTo(index - 1);
             assertThat(store.membership()).contains(founding);
 
             assertThat(store.restored(index).membership().orElseThrow().membership())
                     .isEqualTo(second);
         }
-        try (LocalStore store = open(cut)) {
+        try (DiskReplicaStore store = open(cut)) {
             assertThat(store.membership()).contains(second);
         }
     }
@@ -225,13 +225,13 @@ class LostMembershipTest {
     @Test
     void whatARepairBringsBackTakesThePlaceOfWhatTheFilesSay() throws IOException {
         long file = changeAndLoseIt(second);
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             fill(store, 1);
             assertThat(store.log().patchRanges().get(0).from()).isEqualTo(file);
             writeAnew(store, store.log().patchRanges().get(0));
             assertThat(store.membership()).contains(founding);
         }
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(founding);
             beginFile(store);
             for (IndexRange range : store.log().patchRanges()) {
@@ -239,13 +239,13 @@ class LostMembershipTest {
             }
         }
         loseHeaders(file);
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.log().damage()).isNotEmpty();
             assertThat(store.membership()).contains(founding);
         }
     }
 
-    private static void writeAnew(LocalStore store, IndexRange range) throws IOException {
+    private static void writeAnew(DiskReplicaStore store, IndexRange range) throws IOException {
         try (ReplacementSegment patch = store.beginPatch(range, 1)) {
             while (!patch.isComplete()) {
                 patch.add(List.of(command(patch.nextIndex())));
@@ -268,7 +268,7 @@ class LostMembershipTest {
             file.force();
         }
         SnapshotManifest snapshot;
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(founding);
             fill(store, 3);
             ByteBuffer state = ByteBuffer.wrap(new byte[10]);
@@ -284,13 +284,13 @@ class LostMembershipTest {
             incoming.publish(true);
         }
         FaultyDisk endIsLost = disk.copy();
-        endIsLost.lose(FOLDER.resolve(LogTailMark.NAME));
+        endIsLost.lose(FOLDER.resolve(DurableLogEndMark.NAME));
         endIsLost.list(FOLDER).stream()
                 .filter(name -> LogSegment.firstIndex(name).orElse(0L) >= lost)
                 .forEach(name -> endIsLost.lose(FOLDER.resolve(name)));
         for (FaultyDisk each : List.of(disk, endIsLost)) {
             for (int start = 0; start < 2; start++) {
-                try (LocalStore store = open(each)) {
+                try (DiskReplicaStore store = open(each)) {
                     assertThat(store.restored(snapshot.index()).membership().orElseThrow())
                             .isEqualTo(new IndexedMembership(lost, second));
                     assertThat(store.log().damage()).isNotEmpty();
@@ -305,7 +305,7 @@ class LostMembershipTest {
     void aHeaderTellsNothingOfALostMembershipThatIsNotRecordedAnyMore() throws IOException {
         byte[] recordedBefore = disk.content(FILE);
         long lost;
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             lost = beginFile(store);
             change(store, second);
             beginFile(store);
@@ -315,7 +315,7 @@ class LostMembershipTest {
             file.force();
         }
         loseHeaders(lost);
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.log().damage()).isNotEmpty();
             assertThat(store.membership()).contains(founding);
         }
@@ -325,7 +325,7 @@ class LostMembershipTest {
     void aPatchOfALaterTermThanWhatIsWholeBehindALossIsRefused() throws IOException {
         long lost;
         long behind;
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             lost = beginFile(store);
             behind = beginFile(store);
             fill(store, 1); // still the file that is written: it has no index yet, so that the start scans it
@@ -335,7 +335,7 @@ class LostMembershipTest {
         for (int i = 0; i < 512; i++) {
             disk.flip(file, SegmentHeader.BYTES + i, 255);
         }
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.log().termKnown(behind)).isFalse();
             assertThat(store.log().termKnown(behind + 1)).isTrue();
             try (ReplacementSegment patch = store.beginPatch(new IndexRange(lost, behind - 1), 1)) {
@@ -351,18 +351,18 @@ class LostMembershipTest {
 
     @Test
     void withoutTheFileAWholeLogTellsTheMembership() throws IOException {
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             change(store, second);
         }
         disk.lose(FILE);
         open().close();
         disk.flip(FILE, 20, 4);
         disk.flip(FILE, MembershipFile.SLOT_BYTES + 20, 4);
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(second);
         }
         loseHeaders(1);
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(second);
         }
     }
@@ -380,7 +380,7 @@ class LostMembershipTest {
     @Test
     void withoutTheFileALogThatEndsBeforeTheStateIsRefused() throws IOException {
         disk.lose(FILE);
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             long applied = store.log().lastIndex() + 1;
             assertThatThrownBy(() -> store.restored(applied)).isInstanceOf(CorruptStoreException.class);
         }

@@ -37,7 +37,7 @@ class OpenSegmentLimiterTest {
     private final AtomicInteger openFiles = new AtomicInteger();
     private final AtomicInteger mostOpenFiles = new AtomicInteger();
 
-    private LocalStore open() throws IOException {
+    private DiskReplicaStore open() throws IOException {
         Disk counted = new ForwardingDisk(disk) {
             @Override
             public DiskFile open(Path file, boolean create) throws IOException {
@@ -53,10 +53,11 @@ class OpenSegmentLimiterTest {
             }
         };
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
-        return LocalStore.openStepped(counted, FOLDER, config, () -> new UUID(random.nextLong(), random.nextLong()));
+        return DiskReplicaStore.openStepped(
+                counted, FOLDER, config, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
-    private static void append(LocalStore store, int count) throws IOException {
+    private static void append(DiskReplicaStore store, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             long index = store.log().lastIndex() + 1;
             store.log().append(List.of(LogEntry.of(index, 1, EntryType.COMMAND, payload(index))));
@@ -70,13 +71,13 @@ class OpenSegmentLimiterTest {
         return ByteBuffer.wrap(payload);
     }
 
-    private static void check(LocalStore store, long index) throws IOException {
+    private static void check(DiskReplicaStore store, long index) throws IOException {
         assertThat(store.log().read(index, 1).get(0).payload()).isEqualTo(payload(index));
     }
 
     @Test
     void fewFilesAreOpenHoweverManySegmentsThereAre() throws IOException {
-        LocalStore store = open();
+        DiskReplicaStore store = open();
         append(store, 600);
         for (int i = 0; i < 1000; i++) {
             check(store, 1 + random.nextInt(600));
@@ -102,7 +103,7 @@ class OpenSegmentLimiterTest {
     /** A consumer that reads just before the end of the log reads each segment while it is written. */
     @Test
     void segmentsThatWereReadWhileTheyWereWrittenCountToo() throws IOException {
-        LocalStore store = open();
+        DiskReplicaStore store = open();
         for (int i = 0; i < 400; i++) {
             append(store, 1);
             check(store, store.log().lastIndex());
@@ -116,7 +117,7 @@ class OpenSegmentLimiterTest {
 
     @Test
     void readersFindTheirSegmentsWhileOthersGoAndCome() throws Exception {
-        LocalStore store = open();
+        DiskReplicaStore store = open();
         append(store, 400);
         ExecutorService threads = Executors.newFixedThreadPool(3);
         try {
@@ -155,7 +156,7 @@ class OpenSegmentLimiterTest {
     /** A reader that has acquired a segment before it was dropped can still read it. */
     @Test
     void whoReadsADroppedSegmentKeepsItsFile() throws IOException {
-        LocalStore store = open();
+        DiskReplicaStore store = open();
         append(store, 30);
         LogSegment dropped = new LogSegment(
                 disk,
@@ -174,7 +175,7 @@ class OpenSegmentLimiterTest {
 
     @Test
     void segmentWhoseFileSomebodyDeletedIsDamagedAndOthersAreNot() throws IOException {
-        LocalStore store = open();
+        DiskReplicaStore store = open();
         append(store, 300);
         disk.delete(FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX));
 

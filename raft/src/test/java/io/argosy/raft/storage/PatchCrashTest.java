@@ -35,13 +35,13 @@ class PatchCrashTest {
     private final List<LogEntry> entries = new ArrayList<>();
     private FaultyDisk disk = new FaultyDisk(random);
 
-    private LocalStore open(FaultyDisk from) throws IOException {
-        return LocalStore.openStepped(from, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+    private DiskReplicaStore open(FaultyDisk from) throws IOException {
+        return DiskReplicaStore.openStepped(from, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     /** A log of several files, with terms that change, a membership in the middle and a truncation. */
-    private LocalStore writeAStory() throws IOException {
-        LocalStore store = open(disk);
+    private DiskReplicaStore writeAStory() throws IOException {
+        DiskReplicaStore store = open(disk);
         Membership members =
                 new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
         store.adopt("g", members);
@@ -73,10 +73,10 @@ class PatchCrashTest {
     }
 
     /** What LogFetch does, with the list in place of peers. */
-    private void repair(LocalStore store) throws IOException {
+    private void repair(DiskReplicaStore store) throws IOException {
         while (!store.log().damage().isEmpty() || !store.log().degradedFiles().isEmpty()) {
             if (store.log().patchRanges().isEmpty()) {
-                store.sealDamaged();
+                store.sealCorrupt();
             }
             IndexRange range = store.log().patchRanges().get(0);
             try (ReplacementSegment patch = store.beginPatch(range, termOf(range.from() - 1))) {
@@ -94,7 +94,7 @@ class PatchCrashTest {
     }
 
     /** Everything that can be read is as it was; returns how many entries can't. */
-    private int check(LocalStore store, long firstIndex, String what) throws IOException {
+    private int check(DiskReplicaStore store, long firstIndex, String what) throws IOException {
         RaftLog log = store.log();
         assertThat(log.lastIndex()).as(what).isGreaterThanOrEqualTo(entries.size());
         assertThat(log.firstIndex()).as(what).isEqualTo(firstIndex);
@@ -128,7 +128,7 @@ class PatchCrashTest {
             FaultyDisk hurtDisk = sound.copy();
             List<String> logs = logs(hurtDisk);
             hurt.hurt(hurtDisk, FOLDER.resolve(logs.get(segment < 0 ? logs.size() + segment : segment)));
-            LocalStore store = open(hurtDisk);
+            DiskReplicaStore store = open(hurtDisk);
             readAll(store);
             assertThat(store.log().damage().isEmpty()
                             && store.log().degradedFiles().isEmpty())
@@ -151,7 +151,7 @@ class PatchCrashTest {
             }
             after.losePowerAt(Long.MAX_VALUE / 2);
 
-            LocalStore again = open(after);
+            DiskReplicaStore again = open(after);
             readAll(again);
             int damaged = check(again, 1, where);
             sawOld |= damaged > 0 || !again.log().degradedFiles().isEmpty();
@@ -166,7 +166,7 @@ class PatchCrashTest {
                     .as(where)
                     .isEqualTo(16);
             again.close();
-            LocalStore last = open(after);
+            DiskReplicaStore last = open(after);
             readAll(last);
             assertThat(check(last, 1, where)).as(where).isZero();
             assertThat(last.log().damage()).as(where).isEmpty();
@@ -179,7 +179,7 @@ class PatchCrashTest {
         assertThat(sawOld).as(what).isTrue();
     }
 
-    private static void readAll(LocalStore store) throws IOException {
+    private static void readAll(DiskReplicaStore store) throws IOException {
         LogVerifier check = store.beginCheck();
         while (!check.isDone()) {
             check.step(1 << 20);
@@ -234,7 +234,7 @@ class PatchCrashTest {
                 String where = (way == 0 ? "flipped at " : "cut at ") + at;
                 FaultyDisk hurt = sound.copy();
                 hurt.flip(FOLDER.resolve(logs(hurt).get(1)), SegmentHeader.BYTES + 3000, 8);
-                LocalStore store = open(hurt);
+                DiskReplicaStore store = open(hurt);
                 readAll(store);
                 IndexRange range = store.log().patchRanges().get(0);
                 try (ReplacementSegment patch = store.beginPatch(range, termOf(range.from() - 1))) {
@@ -255,7 +255,7 @@ class PatchCrashTest {
                 readAll(store);
                 check(store, 1, where);
                 store.close();
-                LocalStore again = open(hurt);
+                DiskReplicaStore again = open(hurt);
                 readAll(again);
                 check(again, 1, where);
                 repair(again);
@@ -283,7 +283,7 @@ class PatchCrashTest {
 
     private void truncatesAtEveryOperation(String lost, long trimTo) throws IOException {
         long first;
-        try (LocalStore store = writeAStory()) {
+        try (DiskReplicaStore store = writeAStory()) {
             store.log().trim(trimTo);
             first = store.log().firstIndex();
         }
@@ -314,7 +314,7 @@ class PatchCrashTest {
                 entries.addAll(before);
                 FaultyDisk hurtDisk = sound.copy();
                 gone.forEach(name -> loseHeaders(hurtDisk, name));
-                LocalStore store = open(hurtDisk);
+                DiskReplicaStore store = open(hurtDisk);
                 hurtDisk.losePowerAt(cut);
                 try {
                     store.log().truncateFrom(index, termOf(index - 1));
@@ -323,7 +323,7 @@ class PatchCrashTest {
                     assertThat(cut).as(where).isLessThan(100);
                 }
                 disk = hurtDisk.crash();
-                LocalStore again = open(disk);
+                DiskReplicaStore again = open(disk);
                 readAll(again);
                 if (finished || again.log().lastIndex() < before.size()) {
                     assertThat(again.log().lastIndex()).as(where).isEqualTo(index - 1);
@@ -337,7 +337,7 @@ class PatchCrashTest {
                 goOn(again);
                 repair(again);
                 again.close();
-                LocalStore last = open(disk);
+                DiskReplicaStore last = open(disk);
                 readAll(last);
                 assertThat(check(last, first, where)).as(where).isZero();
                 assertThat(last.log().lastIndex()).as(where).isEqualTo(entries.size());
@@ -348,7 +348,7 @@ class PatchCrashTest {
         assertThat(sawOld).isTrue();
     }
 
-    private void goOn(LocalStore store) throws IOException {
+    private void goOn(DiskReplicaStore store) throws IOException {
         for (int i = 0; i < 15; i++) {
             long index = entries.size() + 1L;
             entries.add(LogEntry.of(index, 20, EntryType.COMMAND, ByteBuffer.wrap(new byte[1500])));
@@ -370,7 +370,7 @@ class PatchCrashTest {
             String where = "power lost in operation " + cut;
             disk = new FaultyDisk(random);
             entries.clear();
-            LocalStore store = writeAStory();
+            DiskReplicaStore store = writeAStory();
             store.log().trim(entries.size());
             long begins = store.log().firstIndex();
             assertThat(begins).isGreaterThan(20);
@@ -383,7 +383,7 @@ class PatchCrashTest {
                 assertThat(cut).as(where).isLessThan(400);
             }
             disk = disk.crash();
-            LocalStore again = open(disk);
+            DiskReplicaStore again = open(disk);
             readAll(again);
             assertThat(again.log().firstIndex()).as(where).isIn(begins, begins - 10, begins - 20);
             assertThat(again.log().damage()).as(where).isEmpty();
@@ -398,7 +398,7 @@ class PatchCrashTest {
         }
     }
 
-    private void prepend(LocalStore store, long from, long to) throws IOException {
+    private void prepend(DiskReplicaStore store, long from, long to) throws IOException {
         try (ReplacementSegment patch = store.beginPatch(new IndexRange(from, to), termOf(from - 1))) {
             patch.add(entries.subList((int) from - 1, (int) to));
             patch.seal();

@@ -38,7 +38,7 @@ class ScatteredReadTest {
     private final List<byte[]> payloads = new ArrayList<>();
     private final FaultyDisk disk = new FaultyDisk(random);
     private final Set<Path> readOnce = new HashSet<>();
-    private LocalStore store;
+    private DiskReplicaStore store;
 
     /** Four segments of entries of 0 to 100,000 bytes, most of them small, some of them written twice. */
     @BeforeEach
@@ -58,7 +58,7 @@ class ScatteredReadTest {
         store.log().sync();
     }
 
-    private LocalStore open() throws IOException {
+    private DiskReplicaStore open() throws IOException {
         Disk watched = new ForwardingDisk(disk) {
             @Override
             public DiskFile open(Path file, boolean create) throws IOException {
@@ -71,7 +71,8 @@ class ScatteredReadTest {
                 };
             }
         };
-        return LocalStore.openStepped(watched, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
+        return DiskReplicaStore.openStepped(
+                watched, FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     private void append(int count) throws IOException {
@@ -117,7 +118,7 @@ class ScatteredReadTest {
         }
         store.log().append(record);
         store.log().sync();
-        store = LocalStore.openStepped(
+        store = DiskReplicaStore.openStepped(
                 disk.copy(), FOLDER, CONFIG, () -> new UUID(random.nextLong(), random.nextLong()));
 
         eachEntryAskedForComesWholeAndInOrder();

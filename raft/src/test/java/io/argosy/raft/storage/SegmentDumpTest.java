@@ -29,7 +29,7 @@ class SegmentDumpTest {
 
     private void write() throws IOException {
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0);
-        LocalStore store = LocalStore.openStepped(disk, FOLDER, config, UUID::randomUUID);
+        DiskReplicaStore store = DiskReplicaStore.openStepped(disk, FOLDER, config, UUID::randomUUID);
         ByteBuffer payload = ByteBuffer.wrap(new byte[600]);
         store.log()
                 .append(List.of(

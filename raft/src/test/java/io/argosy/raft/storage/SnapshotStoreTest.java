@@ -58,20 +58,20 @@ class SnapshotStoreTest {
         return new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store)));
     }
 
-    private LocalStore open(Disk disk) throws IOException {
-        return LocalStore.openStepped(
+    private DiskReplicaStore open(Disk disk) throws IOException {
+        return DiskReplicaStore.openStepped(
                 disk, FOLDER, new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 12 << 10, 0), this::uuid);
     }
 
     /** A store with a log of several segments, the last entries of which the group gave up. */
-    private LocalStore storeWithLog(Disk disk) throws IOException {
-        LocalStore store = open(disk);
+    private DiskReplicaStore storeWithLog(Disk disk) throws IOException {
+        DiskReplicaStore store = open(disk);
         store.adopt("g", membership(store.storeUuid()));
         append(store, 2, 60, 1);
         return store;
     }
 
-    private static void append(LocalStore store, long from, long to, long term) throws IOException {
+    private static void append(DiskReplicaStore store, long from, long to, long term) throws IOException {
         for (long index = from; index <= to; index++) {
             byte[] payload = new byte[400];
             store.log().append(List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(payload))));
@@ -79,7 +79,7 @@ class SnapshotStoreTest {
         }
     }
 
-    private IncomingSnapshot receive(LocalStore store) throws IOException {
+    private IncomingSnapshot receive(DiskReplicaStore store) throws IOException {
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
         for (Optional<FileChunk> part = incoming.next(CHUNK_BYTES);
                 part.isPresent();
@@ -113,7 +113,7 @@ class SnapshotStoreTest {
         boolean finished = false;
         for (int cut = 1; !finished; cut++) {
             FaultyDisk disk = new FaultyDisk(random);
-            LocalStore store = storeWithLog(disk);
+            DiskReplicaStore store = storeWithLog(disk);
             disk.losePowerAt(cut);
             boolean discarded = false;
             try {
@@ -166,7 +166,7 @@ class SnapshotStoreTest {
         assertThat(sawPublished).isTrue();
     }
 
-    private static void requireBegunBehindTheSnapshot(LocalStore store, long lastIndex) throws IOException {
+    private static void requireBegunBehindTheSnapshot(DiskReplicaStore store, long lastIndex) throws IOException {
         assertThat(store.log().firstIndex()).isEqualTo(INDEX + 1);
         assertThat(store.log().lastIndex()).isEqualTo(lastIndex);
         assertThat(store.log().damage()).isEmpty();
@@ -178,7 +178,7 @@ class SnapshotStoreTest {
     @Test
     void aSnapshotIsResumedWhereItStopped() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
-        LocalStore store = storeWithLog(disk);
+        DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
         FileChunk first = incoming.next(CHUNK_BYTES).orElseThrow();
         assertThat(incoming.write(first, bytes(first), LogEntry.crcOf(bytes(first))))
@@ -198,7 +198,7 @@ class SnapshotStoreTest {
     @Tag("R24")
     void everyFlippedBitOfAChunkIsRefused() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
-        LocalStore store = storeWithLog(disk);
+        DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
         FileChunk part = incoming.next(100).orElseThrow();
         int crc = LogEntry.crcOf(bytes(part));
@@ -216,7 +216,7 @@ class SnapshotStoreTest {
     @Tag("R24")
     void aFileThatRotsBeforePublicationIsFound() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
-        LocalStore store = storeWithLog(disk);
+        DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = receive(store);
         assertThat(incoming.verify()).isTrue();
 
@@ -229,7 +229,7 @@ class SnapshotStoreTest {
     @Test
     void aPublishedSnapshotThatRotsOrLosesAPieceIsRefusedWithAWayOut() throws IOException {
         FaultyDisk whole = new FaultyDisk(random);
-        LocalStore store = storeWithLog(whole);
+        DiskReplicaStore store = storeWithLog(whole);
         receive(store).publish(false);
         store.close();
         open(whole.copy()).close();
@@ -257,7 +257,7 @@ class SnapshotStoreTest {
             lost.lose(file);
             if (file.endsWith(IncomingSnapshot.MANIFEST)) {
                 // This looks as if it was never published, and nothing was taken over yet.
-                LocalStore old = open(lost);
+                DiskReplicaStore old = open(lost);
                 assertThat(old.log().lastIndex()).isEqualTo(60);
                 old.close();
             } else {
@@ -288,7 +288,7 @@ class SnapshotStoreTest {
     @Test
     void whatIsOfferedIsReadInParts() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
-        LocalStore store = storeWithLog(disk);
+        DiskReplicaStore store = storeWithLog(disk);
         Path folder = store.checkpointDirectory();
         for (int i = 0; i < contents.size(); i++) {
             try (Disk.DiskFile file = disk.open(folder.resolve("00000" + i + ".sst"), true)) {
@@ -313,7 +313,7 @@ class SnapshotStoreTest {
     @Test
     @Tag("R25")
     void whatIsOfferedNamesTheMembershipOfItsOwnIndex() throws IOException {
-        LocalStore store = storeWithLog(new FaultyDisk(random));
+        DiskReplicaStore store = storeWithLog(new FaultyDisk(random));
         Membership second = membership(uuid());
         Membership third = membership(uuid());
         store.log().append(List.of(LogEntry.of(61, 1, EntryType.CONFIG, second.encode())));
@@ -327,7 +327,7 @@ class SnapshotStoreTest {
         assertThat(membershipOffered(store, 71)).isEqualTo(new IndexedMembership(71, third));
     }
 
-    private static IndexedMembership membershipOffered(LocalStore store, long index) throws IOException {
+    private static IndexedMembership membershipOffered(DiskReplicaStore store, long index) throws IOException {
         store.checkpointDirectory();
         try (OutgoingSnapshot offered = store.offerSnapshot(index)) {
             return offered.manifest().config().orElseThrow();

@@ -28,13 +28,13 @@ class SpareSegmentPoolTest {
     private final Random random = new Random(5);
     private FaultyDisk disk = new FaultyDisk(random);
 
-    private LocalStore open() throws IOException {
+    private DiskReplicaStore open() throws IOException {
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0);
-        return LocalStore.openStepped(disk, FOLDER, config, () -> new UUID(random.nextLong(), random.nextLong()));
+        return DiskReplicaStore.openStepped(disk, FOLDER, config, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     /** Of equal size everywhere: in a file that is used again new records begin where old ones did. */
-    private static void append(LocalStore store, int count) throws IOException {
+    private static void append(DiskReplicaStore store, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             long index = store.log().lastIndex() + 1;
             byte[] payload = new byte[900];
@@ -44,7 +44,7 @@ class SpareSegmentPoolTest {
         }
     }
 
-    private static void check(LocalStore store) throws IOException {
+    private static void check(DiskReplicaStore store) throws IOException {
         for (long index = store.log().firstIndex(); index <= store.log().lastIndex(); index++) {
             byte[] payload = new byte[900];
             new Random(index).nextBytes(payload);
@@ -58,8 +58,8 @@ class SpareSegmentPoolTest {
     }
 
     /** The last segment is begun in a file that was used before. */
-    private LocalStore openAndGoRound() throws IOException {
-        LocalStore store = open();
+    private DiskReplicaStore openAndGoRound() throws IOException {
+        DiskReplicaStore store = open();
         append(store, 40);
         store.log().trim(30);
         while (files(SpareSegmentPool.SUFFIX).size() > 2) {
@@ -80,7 +80,7 @@ class SpareSegmentPoolTest {
 
     @Test
     void aNewSegmentTakesOverATrimmedFileWithItsBlocks() throws IOException {
-        LocalStore store = openAndGoRound();
+        DiskReplicaStore store = openAndGoRound();
         int size = disk.content(FOLDER.resolve(lastLog())).length;
         assertThat(size).isGreaterThan(SEGMENT_BYTES / 2);
 
@@ -94,13 +94,13 @@ class SpareSegmentPoolTest {
     /** Old records begin where new ones do, and say that the bytes before them were synced. */
     @Test
     void aRecordOfAnOlderLifeIsNoEvidence() throws IOException {
-        LocalStore store = openAndGoRound();
+        DiskReplicaStore store = openAndGoRound();
         for (int i = 0; i < 5; i++) {
             append(store, 1);
             FaultyDisk before = disk;
             disk = before.copy(); // as after a kill
 
-            LocalStore again = open();
+            DiskReplicaStore again = open();
 
             assertThat(again.log().lastIndex()).isEqualTo(store.log().lastIndex());
             check(again);
@@ -115,7 +115,7 @@ class SpareSegmentPoolTest {
     /** The reader would find other entries in the file, and report them as damage. */
     @Test
     void aFileThatSomebodyReadsIsNotUsedAgain() throws IOException {
-        LocalStore store = open();
+        DiskReplicaStore store = open();
         append(store, 40);
         LogVerifier reading = store.beginCheck();
         reading.step(1);
@@ -173,7 +173,7 @@ class SpareSegmentPoolTest {
     @Test
     void aSpareThatSomebodyDeletedIsNotMissed() throws IOException {
         openAndGoRound().close();
-        LocalStore store = open();
+        DiskReplicaStore store = open();
         disk.delete(FOLDER.resolve(files(SpareSegmentPool.SUFFIX).get(0)));
 
         append(store, 60);
@@ -186,7 +186,7 @@ class SpareSegmentPoolTest {
     @Test
     void sparesThatAnEarlierLifeLeftAreUsedAndGivenUp() throws IOException {
         openAndGoRound().close();
-        LocalStore store = open();
+        DiskReplicaStore store = open();
         assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(1);
         long logBytes = store.log().sizeBytes();
 
@@ -210,7 +210,7 @@ class SpareSegmentPoolTest {
             boolean finished = false;
             for (int cut = 1; !finished; cut++) {
                 disk = new FaultyDisk(new Random(variant * 10_000L + cut));
-                LocalStore store = openAndGoRound();
+                DiskReplicaStore store = openAndGoRound();
                 long synced = store.log().lastIndex();
                 disk.losePowerAt(cut);
                 try {
@@ -227,7 +227,7 @@ class SpareSegmentPoolTest {
                 }
                 disk = disk.crash();
 
-                LocalStore again = open();
+                DiskReplicaStore again = open();
                 assertThat(again.log().lastIndex()).as("operation %d", cut).isBetween(synced, synced + 1);
                 List<Long> damaged = new ArrayList<>();
                 for (CorruptRange found : again.log().damage()) {
@@ -244,7 +244,7 @@ class SpareSegmentPoolTest {
                 append(again, 30);
                 check(again);
                 again.close();
-                LocalStore third = open();
+                DiskReplicaStore third = open();
                 check(third);
                 third.close();
             }

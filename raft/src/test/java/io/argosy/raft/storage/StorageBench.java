@@ -35,11 +35,11 @@ final class StorageBench {
         opening(root);
     }
 
-    private static LocalStore open(Path folder, boolean keeper, long segmentBytes) throws IOException {
+    private static DiskReplicaStore open(Path folder, boolean keeper, long segmentBytes) throws IOException {
         RaftConfig.StorageConfig config = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, 0);
         return keeper
-                ? LocalStore.open(new FileSystemDisk(), folder, config, UUID::randomUUID)
-                : LocalStore.openStepped(new FileSystemDisk(), folder, config, UUID::randomUUID);
+                ? DiskReplicaStore.open(new FileSystemDisk(), folder, config, UUID::randomUUID)
+                : DiskReplicaStore.openStepped(new FileSystemDisk(), folder, config, UUID::randomUUID);
     }
 
     private static List<LogEntry> batch(long from, int count, ByteBuffer payload, int crc) {
@@ -56,7 +56,7 @@ final class StorageBench {
         Arrays.fill(payload.array(), (byte) 7);
         int crc = LogEntry.crcOf(payload);
         List<Long> took = new ArrayList<>();
-        try (LocalStore store = open(folder, keeper, 1L << 30)) {
+        try (DiskReplicaStore store = open(folder, keeper, 1L << 30)) {
             long start = System.nanoTime();
             long warm = start + nanos / 4;
             long end = warm + nanos;
@@ -93,7 +93,7 @@ final class StorageBench {
         Path folder = root.resolve("bench-open");
         ByteBuffer payload = ByteBuffer.allocate(8192);
         int crc = LogEntry.crcOf(payload);
-        try (LocalStore store = open(folder, false, 256L << 20)) {
+        try (DiskReplicaStore store = open(folder, false, 256L << 20)) {
             while (store.log().sizeBytes() < 4L << 30) {
                 store.log().append(batch(store.log().lastIndex() + 1, 128, payload, crc));
                 store.log().sync();
@@ -111,7 +111,7 @@ final class StorageBench {
 
     private static void time(String what, Path folder) throws IOException {
         long before = System.nanoTime();
-        try (LocalStore store = open(folder, false, 256L << 20)) {
+        try (DiskReplicaStore store = open(folder, false, 256L << 20)) {
             System.out.printf(
                     Locale.ROOT,
                     "%s: %d ms, lastIndex %d%n",

@@ -27,13 +27,13 @@ class UnsyncedStoreTest {
     private final SplittableRandom random = new SplittableRandom(7);
     private FaultyDisk disk = new FaultyDisk(random);
 
-    private LocalStore open() throws IOException {
-        return LocalStore.openStepped(
+    private DiskReplicaStore open() throws IOException {
+        return DiskReplicaStore.openStepped(
                 disk, FOLDER, RaftConfig.StorageConfig.DEFAULT, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
-    private LocalStore written() throws IOException {
-        LocalStore store = open();
+    private DiskReplicaStore written() throws IOException {
+        DiskReplicaStore store = open();
         store.saveHardState(STATE);
         store.allowUnsynced(true);
         store.log().append(List.of(LogEntry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(2_000))));
@@ -45,23 +45,23 @@ class UnsyncedStoreTest {
         written();
         disk = disk.crash();
 
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.hardState()).isEqualTo(STATE.withUnknownEnd());
         }
         // Said once, remembered until the log has gone on.
         disk = disk.processDied();
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.hardState()).isEqualTo(STATE.withUnknownEnd());
             store.saveHardState(new HardState(5, Optional.empty()));
         }
         disk = disk.crash();
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.hardState().reached()).isEqualTo(LogEnd.NONE);
         }
     }
 
     private void assertThatNothingIsLost() throws IOException {
-        try (LocalStore store = open()) {
+        try (DiskReplicaStore store = open()) {
             assertThat(store.hardState()).isEqualTo(STATE);
             assertThat(store.log().lastIndex()).isEqualTo(1);
         }
@@ -78,12 +78,12 @@ class UnsyncedStoreTest {
     /** The page cache may let go of what a failed force was to write. */
     @Test
     void aFailedForceLeavesAnUnknownEndOnTheSameBoot() throws IOException {
-        LocalStore store = written();
+        DiskReplicaStore store = written();
         disk.failAt(1);
         assertThatThrownBy(() -> store.log().sync()).isInstanceOf(IOException.class);
         disk = disk.processDied();
 
-        try (LocalStore again = open()) {
+        try (DiskReplicaStore again = open()) {
             assertThat(again.hardState()).isEqualTo(STATE.withUnknownEnd());
         }
     }

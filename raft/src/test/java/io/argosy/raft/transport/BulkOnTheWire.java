@@ -24,7 +24,7 @@ public final class BulkOnTheWire {
      *
      * @param flippedBit of the file's or the log's bytes, counted from their beginning and round again; none if empty
      */
-    public static BulkTransfer.Response carry(BulkTransfer.Response answer, OptionalInt flippedBit)
+    public static BulkTransferMessages.Response carry(BulkTransferMessages.Response answer, OptionalInt flippedBit)
             throws NoticedException {
         BulkResponse sent = BulkTransferCodec.encode(answer);
         try {

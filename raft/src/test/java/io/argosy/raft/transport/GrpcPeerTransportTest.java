@@ -10,8 +10,8 @@ import io.argosy.proto.v1.RaftPeerGrpc;
 import io.argosy.proto.v1.StreamOpen;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.FreePort;
-import io.argosy.raft.GroupClock;
 import io.argosy.raft.LogEntry;
+import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
@@ -99,7 +99,7 @@ class GrpcPeerTransportTest {
                 PeerCredentials.of(secret, new SecureRandom()),
                 new SecureRandom(),
                 System::nanoTime,
-                new GroupClock(() -> Instant.now().plus(ahead), System::nanoTime),
+                new MajorityWallClock(() -> Instant.now().plus(ahead), System::nanoTime),
                 new DeferredServiceRegistry());
         transport.start(listener);
         started.add(transport);

@@ -27,9 +27,9 @@ final class RecordingListener implements PeerListener {
     }
 
     @Override
-    public CompletableFuture<BulkTransfer.Response> bulk(ReplicaId from, BulkTransfer.Request request) {
+    public CompletableFuture<BulkTransferMessages.Response> bulk(ReplicaId from, BulkTransferMessages.Request request) {
         return CompletableFuture.completedFuture(
-                new BulkTransfer.Rejected(BulkTransfer.Reason.LATER, from + " asked " + request));
+                new BulkTransferMessages.Rejected(BulkTransferMessages.Reason.LATER, from + " asked " + request));
     }
 
     @Override

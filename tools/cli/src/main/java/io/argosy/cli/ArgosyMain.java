@@ -7,7 +7,7 @@ import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.cluster.BrokerGroupCommand;
 import io.argosy.cli.cluster.ClusterCommand;
-import io.argosy.cli.cluster.LogCommand;
+import io.argosy.cli.cluster.InspectRaftLogCommand;
 import io.argosy.cli.cluster.RaftCommand;
 import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.RootCommandOptions;
@@ -22,7 +22,7 @@ import io.argosy.cli.messages.TxnCommand;
 import io.argosy.cli.monitoring.GenerateMonitoringCommand;
 import io.argosy.cli.output.StandardOutput;
 import io.argosy.cli.profiles.ProfileCommand;
-import io.argosy.cli.secrets.TlsCommand;
+import io.argosy.cli.secrets.GenerateCertsCommand;
 import io.argosy.cli.servers.ChaosCommand;
 import io.argosy.cli.servers.ConsoleCommand;
 import io.argosy.cli.servers.DevClusterCommand;
@@ -102,12 +102,12 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             BrokerGroupCommand.class,
             UserCommand.class,
             AclCommand.class,
-            TlsCommand.class,
+            GenerateCertsCommand.class,
             NamespaceCommand.class,
             AuditCommand.class,
             ProfileCommand.class,
             ConsoleCommand.class,
-            LogCommand.class,
+            InspectRaftLogCommand.class,
             RaftCommand.class,
             DoctorCommand.class,
             DevClusterCommand.class,
@@ -137,12 +137,12 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
     /** Like {@link #commandLineFor(String[])}, but with the given environment variables and profiles. */
     public static CommandLine commandLineFor(String[] words, CliEnvironment surroundings) {
         CommandLine line = new CommandLine(new ArgosyMain(surroundings));
-        List<String> rest = GlobalOptionPreprocessor.skip(List.of(words));
+        List<String> rest = GlobalOptionReorderer.skip(List.of(words));
         Optional<Class<?>> called =
                 rest.isEmpty() || rest.get(0).equals("help") ? Optional.empty() : named(COMMANDS, rest.get(0));
         called.ifPresentOrElse(
                 type -> line.addSubcommand(selectedCommand(type, rest)), () -> COMMANDS.forEach(line::addSubcommand));
-        line.getCommandSpec().preprocessor(new GlobalOptionPreprocessor());
+        line.getCommandSpec().preprocessor(new GlobalOptionReorderer());
         Optional.ofNullable(line.getSubcommands().get("help")).ifPresent(ArgosyMain::describeHelp);
         CommandHelp.install(line);
         CliExceptionHandler failures = new CliExceptionHandler();
@@ -170,7 +170,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
         if (!ParentCommand.class.isAssignableFrom(type)) {
             return new CommandLine(type);
         }
-        return GlobalOptionPreprocessor.skip(words.subList(1, words.size())).stream()
+        return GlobalOptionReorderer.skip(words.subList(1, words.size())).stream()
                 .findFirst()
                 .flatMap(name -> named(List.of(type.getAnnotation(Command.class).subcommands()), name))
                 .map(called -> new CommandLine(CommandSpec.create().name(words.get(0))).addSubcommand(called))
@@ -203,7 +203,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
         StandardOutput err = StandardOutput.err();
         int code;
         try {
-            String[] words = normalizeHelp(ArgumentDecoder.of(args, localeCharset()));
+            String[] words = normalizeHelp(ArgumentCharsetRecovery.of(args, localeCharset()));
             code = commandLineFor(words, CliEnvironment.ofUser(System.getenv()))
                     .setOut(out)
                     .setErr(err)

@@ -28,7 +28,7 @@ import io.argosy.client.TopicOptions;
 import io.argosy.client.TopicOptions.Permission;
 import io.argosy.client.TopicOptions.WhenFull;
 import io.argosy.embedded.DevPorts;
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.proto.v2.Code;
 import io.argosy.server.config.HostPort;
@@ -69,7 +69,7 @@ final class AdminOfProgramsTest {
     private static Path folder;
 
     private static final Map<String, Broker> brokers = new TreeMap<>();
-    private static PortClaim claim;
+    private static PortBlockReservation claim;
     private static DevPorts ports;
     private static Path secret;
     private static Namesrv namesrv;
@@ -78,7 +78,7 @@ final class AdminOfProgramsTest {
 
     @BeforeAll
     static void start() throws Exception {
-        claim = PortClaim.take(1);
+        claim = PortBlockReservation.take(1);
         ports = claim.ports();
         secret = LoneNamesrv.secret(folder);
         namesrv = LoneNamesrv.start(ports, secret);

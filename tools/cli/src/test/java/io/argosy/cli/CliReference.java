@@ -90,7 +90,7 @@ final class CliReference {
                 .collect(Collectors.joining());
         String options = table(
                 "Option",
-                GlobalOptionPreprocessor.all().stream()
+                GlobalOptionReorderer.all().stream()
                         .sorted(Comparator.comparing(Section::of))
                         .toList());
         pages.put("README.md", GENERATED + "\n\n" + INDEX.formatted(commandTable(root), options, exitCodes));
@@ -115,7 +115,7 @@ final class CliReference {
         blocks.add("Usage: `" + CommandHelp.synopsis(command) + "`\n");
         blocks.add(table("Argument", CommandHelp.arguments(command)));
         Set<String> global =
-                GlobalOptionPreprocessor.all().stream().map(CliReference::row).collect(Collectors.toSet());
+                GlobalOptionReorderer.all().stream().map(CliReference::row).collect(Collectors.toSet());
         List<OptionSpec> options = Arrays.stream(Section.values())
                 .flatMap(section -> CommandHelp.options(command, section).stream())
                 .filter(option -> !option.usageHelp() && !option.versionHelp())

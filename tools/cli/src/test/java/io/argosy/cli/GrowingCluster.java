@@ -10,7 +10,7 @@ import io.argosy.broker.BrokerConfig;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.embedded.DevPorts;
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
@@ -46,7 +46,7 @@ abstract class GrowingCluster {
 
     final Map<String, Broker> brokers = new TreeMap<>();
     private final Map<String, String> endpoints = new TreeMap<>();
-    private final PortClaim claim = PortClaim.take(2);
+    private final PortBlockReservation claim = PortBlockReservation.take(2);
     private final DevPorts ports = claim.ports().alone();
     Path secret = Path.of("");
     private Namesrv namesrv;

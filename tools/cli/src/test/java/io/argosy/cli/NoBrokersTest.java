@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.CliExitCodes;
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ final class NoBrokersTest {
     @TempDir
     private Path folder;
 
-    private final PortClaim claim = PortClaim.take(1);
+    private final PortBlockReservation claim = PortBlockReservation.take(1);
     private Path secret = Path.of("");
     private Namesrv namesrv;
 

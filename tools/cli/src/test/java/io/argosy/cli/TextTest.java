@@ -25,7 +25,8 @@ final class TextTest {
     void wordsThatTheJvmCouldNotReadAreReadFromTheirBytes() {
         byte[] commandLine = "java\0-cp\0x\0Main\0produce\0-m\0Grüße 订单\0\0".getBytes(UTF_8);
 
-        assertThat(ArgumentDecoder.read(commandLine, new String[] {"produce", "-m", LOST, ""}, Optional.empty()))
+        assertThat(ArgumentCharsetRecovery.read(
+                        commandLine, new String[] {"produce", "-m", LOST, ""}, Optional.empty()))
                 .containsExactly("produce", "-m", "Grüße 订单", "");
     }
 
@@ -35,8 +36,9 @@ final class TextTest {
         byte[] commandLine = "java\0-m\0订单\0".getBytes(gbk);
         String[] args = {"-m", LOST};
 
-        assertThat(ArgumentDecoder.read(commandLine, args, Optional.of(gbk))).containsExactly("-m", "订单");
-        assertThatThrownBy(() -> ArgumentDecoder.read(commandLine, args, Optional.empty()))
+        assertThat(ArgumentCharsetRecovery.read(commandLine, args, Optional.of(gbk)))
+                .containsExactly("-m", "订单");
+        assertThatThrownBy(() -> ArgumentCharsetRecovery.read(commandLine, args, Optional.empty()))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("argument 2")
                 .hasMessageContaining("UTF-8");

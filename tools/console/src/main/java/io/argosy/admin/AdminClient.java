@@ -7,7 +7,7 @@ import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.internal.AdminCalls;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
-import io.argosy.client.internal.admin.BrokerGroups;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
@@ -162,14 +162,14 @@ public final class AdminClient implements AutoCloseable {
      * @return the pending results, as described at {@link ParallelRequests#ask}
      */
     public <T> List<Supplier<T>> inParallel(List<Group> groups, Function<Group, T> question) {
-        List<Group> up = BrokerGroups.up(groups);
+        List<Group> up = BrokerGroupChooser.up(groups);
         return ParallelRequests.ask(
                 groups,
                 group -> up.contains(group) ? question.apply(group) : time.briefly(() -> question.apply(group)));
     }
 
     private static String names(List<Group> groups) {
-        return String.join(", ", BrokerGroups.names(groups));
+        return String.join(", ", BrokerGroupChooser.names(groups));
     }
 
     /** Retries the request until the timeout while no replica responds or leads. Reports a long wait to the listener. */
@@ -305,7 +305,7 @@ public final class AdminClient implements AutoCloseable {
     public record ReplicaResult<T>(Replica replica, Optional<T> answer, Optional<CommandFailure> failure) {
 
         /** Returns whether the replica rejected the request, for example for a wrong secret or a missing permission. */
-        public boolean refused() {
+        public boolean rejected() {
             return failure.filter(why -> why.isRejected()).isPresent();
         }
     }

@@ -3,7 +3,7 @@ package io.argosy.admin;
 import com.google.protobuf.Message;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.AdminCalls;
-import io.argosy.client.internal.admin.BrokerGroups;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.ArrayList;
@@ -130,7 +130,7 @@ public final class BrokerGroupFanOut {
             try {
                 parts.add(new GroupResult<>(groups.get(i), answers.get(i).get()));
             } catch (CommandFailure e) {
-                if (!changes && isRefusal(e)) {
+                if (!changes && isRejection(e)) {
                     throw e;
                 }
                 failures.add(new GroupResult<>(groups.get(i), e));
@@ -140,11 +140,11 @@ public final class BrokerGroupFanOut {
             // Report "not found" last, because an unreachable broker group may have the resource.
             throw failures.stream()
                     .map(GroupResult::answer)
-                    .min(Comparator.comparing(CommandFailure::isMissing).thenComparing(e -> !isRefusal(e)))
+                    .min(Comparator.comparing(CommandFailure::isMissing).thenComparing(e -> !isRejection(e)))
                     .orElseThrow();
         }
         for (GroupResult<CommandFailure> failure : failures) {
-            if (isRefusal(failure.answer)) {
+            if (isRejection(failure.answer)) {
                 skip("broker group " + failure.group.name(), failure.answer);
             } else if (!failure.answer.isMissing()) {
                 unavailable.add(failure.group.name());
@@ -155,7 +155,7 @@ public final class BrokerGroupFanOut {
         return parts;
     }
 
-    private static boolean isRefusal(CommandFailure failure) {
+    private static boolean isRejection(CommandFailure failure) {
         return !failure.isMissing() && !failure.isUnreachable();
     }
 
@@ -266,6 +266,6 @@ public final class BrokerGroupFanOut {
         return groups.stream()
                 .filter(group -> HandleBrokerGroupParser.ofPending(handle).equals(Optional.of(group.name())))
                 .findFirst()
-                .orElseGet(() -> BrokerGroups.up(groups).get(0));
+                .orElseGet(() -> BrokerGroupChooser.up(groups).get(0));
     }
 }

@@ -95,7 +95,8 @@ public final class CommandFailure extends RuntimeException {
     public static CommandFailure of(ArgosyException failure, Optional<ClusterConnectionConfig> cluster) {
         String message = failure.getMessage();
         if (failure instanceof ArgosyException.NotReachable) {
-            return unreachable(cluster.map(access -> EndpointProbe.explain(access, message, EndpointProbe.LEADERLESS))
+            return unreachable(cluster.map(access ->
+                            ConnectionFailureProbe.explain(access, message, ConnectionFailureProbe.LEADERLESS))
                     .orElse(message));
         }
         return failure instanceof ArgosyException.Refused ? rejected(message) : failed(message);

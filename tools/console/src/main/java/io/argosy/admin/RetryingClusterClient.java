@@ -89,7 +89,7 @@ public final class RetryingClusterClient implements AutoCloseable {
     private CommandFailure noAnswer(Duration time) {
         String text = "the cluster did not respond within " + Durations.format(time);
         return CommandFailure.unreachable(
-                EndpointProbe.explain(access, text, answered ? EndpointProbe.LEADERLESS : ""));
+                ConnectionFailureProbe.explain(access, text, answered ? ConnectionFailureProbe.LEADERLESS : ""));
     }
 
     private <T> T retry(Function<ArgosyClient, T> question, AtomicReference<@Nullable ArgosyException> last) {
@@ -117,9 +117,10 @@ public final class RetryingClusterClient implements AutoCloseable {
                     .map(group -> group.replicas().stream()
                             .map(ClusterDescription.Replica::clientAddress)
                             .collect(Collectors.joining(",")))
-                    .allMatch(addresses -> EndpointProbe.problem(addresses).isEmpty());
+                    .allMatch(addresses ->
+                            ConnectionFailureProbe.problem(addresses).isEmpty());
         } catch (ArgosyException e) {
-            return EndpointProbe.problem(access.endpoints()).isEmpty(); // The cluster may only be slow.
+            return ConnectionFailureProbe.problem(access.endpoints()).isEmpty(); // The cluster may only be slow.
         }
     }
 
@@ -137,7 +138,7 @@ public final class RetryingClusterClient implements AutoCloseable {
             return ask(time, asked -> asked.describeCluster(time));
         } catch (ArgosyException.NotReachable e) {
             // Any server can describe the cluster, so a missing leader is not the cause.
-            throw CommandFailure.unreachable(EndpointProbe.explain(access, e.getMessage(), ""));
+            throw CommandFailure.unreachable(ConnectionFailureProbe.explain(access, e.getMessage(), ""));
         }
     }
 

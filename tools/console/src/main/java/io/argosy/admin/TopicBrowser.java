@@ -6,7 +6,7 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
-import io.argosy.client.internal.queues.TopicQueueTracker;
+import io.argosy.client.internal.queues.NewQueueAutoAssigner;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ public final class TopicBrowser implements AutoCloseable {
 
     private final String topic;
     /** Tracks queues that are added to the topic. Empty if only one queue is read. */
-    private final Optional<TopicQueueTracker> whole;
+    private final Optional<NewQueueAutoAssigner> whole;
 
     /**
      * Starts reading.
@@ -77,7 +77,7 @@ public final class TopicBrowser implements AutoCloseable {
         }
         this.consumer = client.ask(asked -> asked.pullConsumer(READER_GROUP).build());
         this.whole = queue == null
-                ? Optional.of(new TopicQueueTracker(this::beginning, consumer::assign))
+                ? Optional.of(new NewQueueAutoAssigner(this::beginning, consumer::assign))
                 : Optional.empty();
         whole.ifPresent(each -> each.add(queues));
         try {

@@ -3,7 +3,7 @@ package io.argosy.admin;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.internal.ClientSettings;
 import io.argosy.client.internal.HostPort;
-import io.argosy.client.internal.SignedCalls;
+import io.argosy.client.internal.SignedCallFactory;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 final class UserAuthTransport implements AdminTransport {
 
     private final boolean encrypted;
-    private final SignedCalls calls;
+    private final SignedCallFactory calls;
 
     /**
      * Creates the transport.
@@ -27,7 +27,7 @@ final class UserAuthTransport implements AdminTransport {
      */
     UserAuthTransport(ClientSettings settings) {
         this.encrypted = settings.tls();
-        this.calls = new SignedCalls("argosy@" + ProcessHandle.current().pid(), settings);
+        this.calls = new SignedCallFactory("argosy@" + ProcessHandle.current().pid(), settings);
     }
 
     @Override

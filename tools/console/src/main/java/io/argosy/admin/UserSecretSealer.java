@@ -1,7 +1,7 @@
 package io.argosy.admin;
 
 import com.google.protobuf.ByteString;
-import io.argosy.client.internal.admin.BrokerGroups;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.SealSecretRequest;
 import io.argosy.proto.v1.SealSecretResponse;
@@ -46,7 +46,7 @@ public interface UserSecretSealer {
                     .setSecret(ByteString.copyFrom(userSecret))
                     .addAllLockedKeys(settings.getLockedKeysList())
                     .build();
-            var group = BrokerGroups.up(admin.groups()).get(0);
+            var group = BrokerGroupChooser.up(admin.groups()).get(0);
             group.replicas().forEach(replica -> door.requirePrivate(replica.clientAddress()));
             SealSecretResponse sealed = admin.ask(group, stub -> stub.sealSecret(request));
             settings.addAllLockedKeys(sealed.getLockedKeyList());

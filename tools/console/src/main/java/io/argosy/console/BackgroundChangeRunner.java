@@ -1,6 +1,6 @@
 package io.argosy.console;
 
-import io.argosy.console.ChangeRunner.ChangeOutput;
+import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import io.argosy.wire.grpc.DaemonThreads;
 import java.time.Duration;
 import java.util.ArrayList;

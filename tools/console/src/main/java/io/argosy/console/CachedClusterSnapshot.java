@@ -76,7 +76,7 @@ record CachedClusterSnapshot(
             return List.of(new HealthIssue(HealthIssueKind.NO_BROKER, "", problem.orElseThrow()));
         }
         List<HealthIssue> all = new ArrayList<>(ofCluster());
-        if (all.stream().noneMatch(trouble -> trouble.kind().failsStatus())) {
+        if (all.stream().noneMatch(issue -> issue.kind().failsStatus())) {
             problem.or(() -> lacks).ifPresent(why -> all.add(new HealthIssue(HealthIssueKind.NOT_KNOWN, "", why)));
         }
         all.addAll(ConsumerGroupHealthRules.of(

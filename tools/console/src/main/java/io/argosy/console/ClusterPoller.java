@@ -11,8 +11,8 @@ import io.argosy.admin.health.HealthIssue;
 import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.admin.health.SlidingRateMeter;
 import io.argosy.admin.query.CountDeadLetters;
-import io.argosy.admin.query.DescribeCaller;
 import io.argosy.admin.query.DescribeCluster;
+import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
@@ -136,7 +136,7 @@ final class ClusterPoller implements AutoCloseable {
     /** Updates the access control mode. Keeps the previous mode if the query fails. */
     private void pollAccessMode() {
         try {
-            guarded = reader.report(new DescribeCaller()).caller().getAccess() != AccessMode.ACCESS_MODE_OFF;
+            guarded = reader.report(new DescribeCurrentUser()).caller().getAccess() != AccessMode.ACCESS_MODE_OFF;
             knowsAccess = true;
         } catch (CommandFailure e) {
             if (!knowsAccess) {
@@ -186,7 +186,7 @@ final class ClusterPoller implements AutoCloseable {
     /** Fails if no broker responds, because each further query would wait for its timeout. */
     private static void requireBroker(CachedClusterSnapshot.Status cluster) {
         List<String> gone = cluster.troubles().stream()
-                .filter(trouble -> trouble.kind() == HealthIssueKind.NO_BROKER)
+                .filter(issue -> issue.kind() == HealthIssueKind.NO_BROKER)
                 .map(HealthIssue::line)
                 .toList();
         if (!gone.isEmpty() && gone.size() >= cluster.groups().size()) {

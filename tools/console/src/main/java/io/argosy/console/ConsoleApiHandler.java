@@ -31,7 +31,7 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
 import io.argosy.console.CachedClusterSnapshot.TopicSummary;
-import io.argosy.console.ChangeRunner.ChangeOutput;
+import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
@@ -76,7 +76,7 @@ final class ConsoleApiHandler {
     private final ClusterPoller watcher;
     private final ClusterQueryRunner reader;
     private final MessagePageHandler messages;
-    private final ChangeRunner changes;
+    private final ClusterChangeRunner changes;
     private final BackgroundChangeRunner jobs;
     private final CachedQuery<ListResult<ListClients.Row>> clients;
     private final InstantSource clock;
@@ -126,13 +126,13 @@ final class ConsoleApiHandler {
         answer.put("now", clock.millis()).put("at", known.atMillis());
         known.problem().ifPresent(problem -> answer.put("problem", problem));
         known.lacks().ifPresent(lacks -> answer.put("lacks", lacks));
-        List<HealthIssue> troubles = known.issues();
-        marks(answer.putObject("marks"), troubles);
+        List<HealthIssue> issues = known.issues();
+        marks(answer.putObject("marks"), issues);
         answer.put("down", known.down());
         ArrayNode leaderless = answer.putArray("leaderless");
-        troubles.stream()
-                .filter(trouble -> trouble.kind() == HealthIssueKind.NO_LEADER)
-                .forEach(trouble -> leaderless.add(trouble.thing()));
+        issues.stream()
+                .filter(issue -> issue.kind() == HealthIssueKind.NO_LEADER)
+                .forEach(issue -> leaderless.add(issue.thing()));
         if (known.cluster().isEmpty()) {
             return new JsonResponse(known.problem().isEmpty() ? 202 : 200, answer);
         }
@@ -144,7 +144,7 @@ final class ConsoleApiHandler {
         }
         try {
             switch (page) {
-                case "overview" -> overview(answer, known, troubles);
+                case "overview" -> overview(answer, known, issues);
                 case "find" -> find(answer, known, query.getOrDefault("text", ""));
                 case "topics" -> {
                     if (thing.isEmpty()) {
@@ -207,9 +207,9 @@ final class ConsoleApiHandler {
                     answer.set("cluster", known.cluster().orElseThrow().json());
                     drainStatus(answer, known.cluster().orElseThrow());
                     ArrayNode listed = answer.putArray("troubles");
-                    troubles.stream()
-                            .filter(trouble -> trouble.kind().page() == HealthIssueKind.ConsolePage.CLUSTER)
-                            .forEach(trouble -> listed.add(trouble.json()));
+                    issues.stream()
+                            .filter(issue -> issue.kind().page() == HealthIssueKind.ConsolePage.CLUSTER)
+                            .forEach(issue -> listed.add(issue.json()));
                 }
                 case "clients" -> clients(answer, query);
                 default -> {
@@ -285,9 +285,9 @@ final class ConsoleApiHandler {
     }
 
     /** Adds the menu badges: for each page, the number of issues that need attention and their highest severity. */
-    private static void marks(ObjectNode marks, List<HealthIssue> troubles) {
-        for (HealthIssue trouble : troubles) {
-            HealthIssueKind kind = trouble.kind();
+    private static void marks(ObjectNode marks, List<HealthIssue> issues) {
+        for (HealthIssue issue : issues) {
+            HealthIssueKind kind = issue.kind();
             if (kind.level().needsAttention()) {
                 ObjectNode mark = marks.withObjectProperty(HealthIssueKind.word(kind.page()));
                 mark.put("count", mark.path("count").asInt() + 1)
@@ -297,12 +297,12 @@ final class ConsoleApiHandler {
     }
 
     private void overview(ObjectNode answer, CachedClusterSnapshot known, List<HealthIssue> all) {
-        ArrayNode troubles = answer.putArray("troubles");
-        HealthIssue.shown(all).forEach(trouble -> troubles.add(trouble.json()));
+        ArrayNode issues = answer.putArray("troubles");
+        HealthIssue.shown(all).forEach(issue -> issues.add(issue.json()));
         long needed = all.stream()
-                .filter(trouble -> trouble.kind().level().needsAttention())
+                .filter(issue -> issue.kind().level().needsAttention())
                 .count();
-        answer.put("more", all.size() - troubles.size()).put("needed", needed);
+        answer.put("more", all.size() - issues.size()).put("needed", needed);
         PagedListJson.putStates(answer, known.groups());
         ObjectNode figures = answer.putObject("figures");
         PagedListJson.put(figures, "in", known.sum(known.topics(), TopicSummary::rate));

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpExchange;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.JsonDocuments;
-import io.argosy.admin.query.DescribeCaller;
+import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.console.ConsoleApiHandler.JsonResponse;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -78,7 +78,7 @@ final class ConsoleAuthenticator {
         }
         ConsoleBackend backend = users.as(user, secret);
         try {
-            var caller = backend.reader().report(new DescribeCaller()).caller();
+            var caller = backend.reader().report(new DescribeCurrentUser()).caller();
             if (!caller.getUser().equals(user)) {
                 // Reject the login, because the cluster identified another user. If the entered name cannot be used in
                 // a request signature, the cluster may authenticate the console's own TLS certificate instead.

@@ -3,10 +3,10 @@ package io.argosy.console;
 import io.argosy.admin.ClusterConnectionConfig;
 
 /** Runs queries and changes on the cluster for one identity: the console itself or a logged-in user. */
-public record ConsoleBackend(ClusterQueryRunner reader, ChangeRunner changes) {
+public record ConsoleBackend(ClusterQueryRunner reader, ClusterChangeRunner changes) {
 
     public static ConsoleBackend of(ClusterConnectionConfig cluster) {
-        return new ConsoleBackend(ClusterQueryRunner.of(cluster), ChangeRunner.of(cluster));
+        return new ConsoleBackend(ClusterQueryRunner.of(cluster), ClusterChangeRunner.of(cluster));
     }
 
     /** Creates the backend of a user. The cluster checks the secret with each request. */

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 final class BackgroundChangeRunnerTest {
 
     private final BackgroundChangeRunner jobs = new BackgroundChangeRunner(Duration.ZERO);
-    private final CompletableFuture<ChangeRunner.ChangeOutput> end = new CompletableFuture<>();
+    private final CompletableFuture<ClusterChangeRunner.ChangeOutput> end = new CompletableFuture<>();
 
     @AfterEach
     void stop() {
-        end.complete(new ChangeRunner.ChangeOutput(0, "", ""));
+        end.complete(new ClusterChangeRunner.ChangeOutput(0, "", ""));
         jobs.close();
     }
 
@@ -39,7 +39,7 @@ final class BackgroundChangeRunnerTest {
     void aConsoleWithoutLoginsUsesAllSlotsAndGetsThemBack() {
         assertThat(fill("")).isEqualTo(16);
 
-        ChangeRunner.ChangeOutput done = new ChangeRunner.ChangeOutput(0, "", "");
+        ClusterChangeRunner.ChangeOutput done = new ClusterChangeRunner.ChangeOutput(0, "", "");
         end.complete(done);
 
         await().until(() -> jobs.run("", end::join), outcome -> outcome.isEmpty() || outcome.equals(Optional.of(done)));

@@ -28,9 +28,10 @@ class ClusterPollerTest {
     private final ArrayNode groups = JsonDocuments.MAPPER.createArrayNode();
     private final ArrayNode letters = JsonDocuments.MAPPER.createArrayNode();
     private final List<String> ran = new ArrayList<>();
-    private ChangeRunner.ChangeOutput status = new ChangeRunner.ChangeOutput(0, "{}", "");
+    private ClusterChangeRunner.ChangeOutput status = new ClusterChangeRunner.ChangeOutput(0, "{}", "");
     private int exitCode;
-    private ChangeRunner.ChangeOutput access = new ChangeRunner.ChangeOutput(0, "{\"access\": \"off\"}", "");
+    private ClusterChangeRunner.ChangeOutput access =
+            new ClusterChangeRunner.ChangeOutput(0, "{\"access\": \"off\"}", "");
     private long nowMillis = Duration.ofDays(20_000).toMillis();
 
     private final ClusterQueryRunner asking =
@@ -38,7 +39,7 @@ class ClusterPollerTest {
     private final ClusterPoller watcher =
             new ClusterPoller(asking, () -> Instant.ofEpochMilli(nowMillis), Duration.ZERO);
 
-    private ChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
+    private ClusterChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
         ObjectNode out = JsonDocuments.object();
         ran.add(String.join(" ", words));
         switch (String.join(" ", words)) {
@@ -52,10 +53,10 @@ class ClusterPollerTest {
                 return access;
             }
             default -> {
-                return new ChangeRunner.ChangeOutput(0, "{}", "");
+                return new ClusterChangeRunner.ChangeOutput(0, "{}", "");
             }
         }
-        return new ChangeRunner.ChangeOutput(
+        return new ClusterChangeRunner.ChangeOutput(
                 exitCode, out.toString(), exitCode == 0 ? "" : "warning: broker group g2 is left out");
     }
 
@@ -87,17 +88,17 @@ class ClusterPollerTest {
     /** The cluster comes up while the console looks at it for the first time. */
     @Test
     void nothingIsShownBeforeItIsKnownWhetherTheClusterHasAccessControl() {
-        access = new ChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
+        access = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
         watcher.poll();
         assertThat(watcher.snapshot().cluster()).isEmpty();
         assertThat(watcher.snapshot().problem()).hasValue("no broker answers");
 
-        access = new ChangeRunner.ChangeOutput(0, "{\"access\": \"on\"}", "");
+        access = new ClusterChangeRunner.ChangeOutput(0, "{\"access\": \"on\"}", "");
         watcher.poll();
         assertThat(watcher.snapshot().cluster()).isPresent();
         assertThat(watcher.requiresLogin()).isTrue();
 
-        access = new ChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
+        access = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
         watcher.poll();
         assertThat(watcher.snapshot().problem()).isEmpty();
         assertThat(watcher.requiresLogin()).isTrue();
@@ -259,7 +260,7 @@ class ClusterPollerTest {
         lookAfter(0);
         long seenMillis = nowMillis;
 
-        status = new ChangeRunner.ChangeOutput(3, "", "argosy: cannot connect");
+        status = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: cannot connect");
         lookAfter(30);
 
         JsonNode overview = api().read("overview", Map.of()).body();
@@ -267,7 +268,7 @@ class ClusterPollerTest {
         assertThat(overview.path("at").asLong()).isEqualTo(seenMillis);
         assertThat(overview.path("marks").toString()).isEqualTo("{\"cluster\":{\"count\":1,\"kind\":\"wrong\"}}");
 
-        status = new ChangeRunner.ChangeOutput(0, "{}", "");
+        status = new ClusterChangeRunner.ChangeOutput(0, "{}", "");
         exitCode = 3; // Brokers run, and a list cannot be had.
         lookAfter(5);
         assertThat(watcher.snapshot().issues())
@@ -315,7 +316,7 @@ class ClusterPollerTest {
     void pagesNameBrokerGroupsWithoutALeaderAndAskNothingWithoutABroker() {
         late(1);
         HealthIssue leaderless = new HealthIssue(HealthIssueKind.NO_LEADER, "g1", "no leader");
-        status = new ChangeRunner.ChangeOutput(5, "{\"troubles\": [" + leaderless.json() + "]}", "");
+        status = new ClusterChangeRunner.ChangeOutput(5, "{\"troubles\": [" + leaderless.json() + "]}", "");
         lookAfter(0);
         assertThat(api().read("transactions", Map.of())
                         .body()
@@ -323,7 +324,7 @@ class ClusterPollerTest {
                         .asText())
                 .isEqualTo("g1");
 
-        status = new ChangeRunner.ChangeOutput(3, "", "argosy: cannot connect");
+        status = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: cannot connect");
         lookAfter(5);
         ran.clear();
 

@@ -31,7 +31,7 @@ final class ConsoleBackendTest {
 
     @Test
     void anUnexpectedExceptionFailsTheChangeAndKeepsItsWarnings() {
-        ChangeRunner.ChangeOutput answer = backend.changes()
+        ClusterChangeRunner.ChangeOutput answer = backend.changes()
                 .run(
                         (admin, each) -> {
                             each.say("warning: first");

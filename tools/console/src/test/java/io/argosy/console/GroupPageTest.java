@@ -61,11 +61,11 @@ final class GroupPageTest {
         }
     }
 
-    private ChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
+    private ClusterChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
         String groups = """
                 {"items": [{"name": "billing", "brokerGroup": "g1", "lag": %s, "lagSeconds": 90, "done": 10,
                   "inFlight": 700, "clients": %s, "topics": ["orders"]}]}
                 """.formatted(lag, clients);
-        return new ChangeRunner.ChangeOutput(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
+        return new ClusterChangeRunner.ChangeOutput(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
     }
 }

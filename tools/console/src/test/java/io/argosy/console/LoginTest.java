@@ -49,7 +49,8 @@ class LoginTest {
         return ScriptedCluster.backend((words, json) -> {
             ran.add(user + ": " + String.join(" ", words));
             if (!secret.equals("right")) {
-                return new ChangeRunner.ChangeOutput(4, "", "argosy: there is no user '" + user + "' with this secret");
+                return new ClusterChangeRunner.ChangeOutput(
+                        4, "", "argosy: there is no user '" + user + "' with this secret");
             }
             String topics = "{\"name\": \"orders\"}" + (user.isEmpty() ? ", {\"name\": \"salaries\"}" : "");
             String out = switch (String.join(" ", words)) {
@@ -60,7 +61,7 @@ class LoginTest {
                     user.isEmpty() ? "{\"items\": [{\"name\": \"payroll\", \"lag\": 7}]}" : "{\"items\": []}";
                 default -> json ? "{}" : "done";
             };
-            return new ChangeRunner.ChangeOutput(0, out, "");
+            return new ClusterChangeRunner.ChangeOutput(0, out, "");
         });
     }
 

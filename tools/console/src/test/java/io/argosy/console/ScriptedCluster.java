@@ -13,8 +13,8 @@ import io.argosy.admin.health.Samples;
 import io.argosy.admin.query.ClusterQuery;
 import io.argosy.admin.query.CountDeadLetters;
 import io.argosy.admin.query.CountFailureReasons;
-import io.argosy.admin.query.DescribeCaller;
 import io.argosy.admin.query.DescribeCluster;
+import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.admin.query.DescribeGroup;
 import io.argosy.admin.query.DisplayMessage;
 import io.argosy.admin.query.FindMessages;
@@ -44,7 +44,7 @@ import java.util.Optional;
 interface ScriptedCluster {
 
     /** @param json true for a query, false for the command behind a button */
-    ChangeRunner.ChangeOutput answer(List<String> words, boolean json);
+    ClusterChangeRunner.ChangeOutput answer(List<String> words, boolean json);
 
     private static String command(ClusterQuery<?> query) {
         if (query instanceof FindMessages find) {
@@ -54,7 +54,7 @@ interface ScriptedCluster {
                     + option("-- ", find.filter().getTopic());
         }
         return Map.<ClusterQuery<?>, String>of(
-                        new DescribeCaller(),
+                        new DescribeCurrentUser(),
                         "user whoami",
                         new DescribeCluster(false),
                         "cluster status --no-groups",
@@ -78,7 +78,7 @@ interface ScriptedCluster {
             @Override
             @SuppressWarnings("unchecked") // toReport returns the result type of each query.
             public <R extends QueryResult> Response<R> read(ClusterQuery<R> query) {
-                ChangeRunner.ChangeOutput answer = ask(script, query);
+                ClusterChangeRunner.ChangeOutput answer = ask(script, query);
                 return new Response<>(
                         (R) toReport(query, parse(answer)), answer.exitCode() == CliExitCodes.OK, answer.err());
             }
@@ -98,15 +98,16 @@ interface ScriptedCluster {
                         false));
     }
 
-    private static ChangeRunner.ChangeOutput ask(ScriptedCluster script, ClusterQuery<?> query) {
-        ChangeRunner.ChangeOutput answer = script.answer(List.of(command(query).split(" ")), true);
+    private static ClusterChangeRunner.ChangeOutput ask(ScriptedCluster script, ClusterQuery<?> query) {
+        ClusterChangeRunner.ChangeOutput answer =
+                script.answer(List.of(command(query).split(" ")), true);
         if (answer.exitCode() != CliExitCodes.OK && answer.exitCode() != CliExitCodes.PARTIAL) {
             throw new CommandFailure(answer.exitCode(), answer.err().replaceFirst("^argosy: ", ""));
         }
         return answer;
     }
 
-    private static JsonNode parse(ChangeRunner.ChangeOutput answer) {
+    private static JsonNode parse(ClusterChangeRunner.ChangeOutput answer) {
         try {
             return JsonDocuments.MAPPER.readTree(answer.out());
         } catch (JsonProcessingException e) {
@@ -116,10 +117,10 @@ interface ScriptedCluster {
 
     private static QueryResult toReport(ClusterQuery<?> query, JsonNode json) {
         JsonNode items = json.path("items");
-        if (query instanceof DescribeCaller) {
+        if (query instanceof DescribeCurrentUser) {
             AccessMode mode = AccessMode.valueOf(
                     "ACCESS_MODE_" + json.path("access").asText("off").toUpperCase(Locale.ROOT));
-            return new DescribeCaller.Result(DescribeCallerResponse.newBuilder()
+            return new DescribeCurrentUser.Result(DescribeCallerResponse.newBuilder()
                     .setUser(json.path("user").asText())
                     .setAccess(mode)
                     .build());

@@ -52,7 +52,7 @@ class WebConsoleServerTest {
     private Optional<WebConsoleServer> started = Optional.empty();
     private String token = "";
 
-    private ChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
+    private ClusterChangeRunner.ChangeOutput answer(List<String> words, boolean json) {
         ran.add(words);
         String out = switch (String.join(" ", words)) {
             case "dlq list" -> "{\"items\": [{\"name\": \"billing\", \"letters\": 3, \"waiting\": 2}]}";
@@ -73,8 +73,8 @@ class WebConsoleServerTest {
             default -> json ? "{}" : "done";
         };
         return words.contains("nothing")
-                ? new ChangeRunner.ChangeOutput(4, "", "argosy: there is no such thing")
-                : new ChangeRunner.ChangeOutput(0, out, "");
+                ? new ClusterChangeRunner.ChangeOutput(4, "", "argosy: there is no such thing")
+                : new ClusterChangeRunner.ChangeOutput(0, out, "");
     }
 
     /** All stored at the same time, as those of a batch. */

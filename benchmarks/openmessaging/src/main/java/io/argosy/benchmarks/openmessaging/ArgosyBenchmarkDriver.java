@@ -1,6 +1,6 @@
 package io.argosy.benchmarks.openmessaging;
 
-import io.argosy.benchmarks.ArgosyAdmin;
+import io.argosy.benchmarks.BenchmarkTopicAdmin;
 import io.argosy.benchmarks.openmessaging.DriverSettings.ConsumerSettings;
 import io.argosy.benchmarks.openmessaging.DriverSettings.Mode;
 import io.argosy.benchmarks.openmessaging.DriverSettings.ProducerSettings;
@@ -116,7 +116,7 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
 
     private void create(Map<String, Integer> queuesByTopic) throws Exception {
         try (ArgosyClient client = metadataClient();
-                ArgosyAdmin admin = new ArgosyAdmin(client, Path.of(settings.secretFile()))) {
+                BenchmarkTopicAdmin admin = new BenchmarkTopicAdmin(client, Path.of(settings.secretFile()))) {
             admin.createTopics(queuesByTopic);
         }
     }
@@ -193,7 +193,7 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
                 .receivesPerGroup(how.receives())
                 .cache(how.cacheMessages(), how.cacheBytes())
                 .listener(message -> {
-                    callback.messageReceived(message.bodyBuffer(), PublishTime.millis(message));
+                    callback.messageReceived(message.bodyBuffer(), SendTimestampCodec.millis(message));
                     return ConsumeResult.SUCCESS;
                 })
                 .build();

@@ -43,7 +43,7 @@ final class PullingConsumer implements BenchmarkConsumer {
         while (true) {
             try {
                 for (ReceivedMessage message : consumer.poll(POLL_MAX)) {
-                    callback.messageReceived(message.bodyBuffer(), PublishTime.millis(message));
+                    callback.messageReceived(message.bodyBuffer(), SendTimestampCodec.millis(message));
                 }
                 if (System.nanoTime() - committedNanos >= commitNanos) {
                     consumer.commit();

@@ -23,7 +23,7 @@ record TopicProducer(Producer producer, boolean own, String topic, SendTime send
     public CompletableFuture<Void> sendAsync(Optional<String> key, byte[] payload) {
         Message.Builder message = Message.builder(topic, payload);
         if (sendTime == SendTime.MESSAGE) {
-            message.property(PublishTime.PROPERTY, PublishTime.text(clock.millis()));
+            message.property(SendTimestampCodec.PROPERTY, SendTimestampCodec.text(clock.millis()));
         }
         // The key selects the queue and is also stored with the message, as in other systems.
         key.ifPresent(text -> message.keys(text).partitionKey(text));

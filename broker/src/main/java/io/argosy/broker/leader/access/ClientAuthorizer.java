@@ -206,8 +206,9 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      */
     public AuthenticationResult identifyRelayed(ClientHeaders headers) {
         return RemotingSignature.of(headers)
-                .map(classic -> blockIfRemote(
-                        table.identify(classic.accessKey(), classic.signed(), classic.signature()), headers.remote()))
+                .map(remoting -> blockIfRemote(
+                        table.identify(remoting.accessKey(), remoting.signed(), remoting.signature()),
+                        headers.remote()))
                 .orElseGet(() -> identify(headers));
     }
 

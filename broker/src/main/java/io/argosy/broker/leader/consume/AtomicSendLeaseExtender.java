@@ -57,8 +57,8 @@ record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckCla
                         ErrorCode.BAD_REQUEST,
                         "at most " + SOURCES_MAX + " pairs of group and topic can be acknowledged together");
             }
-        } catch (BrokerError refusal) {
-            answer.accept(new Claim.Rejected(refusal));
+        } catch (BrokerError rejection) {
+            answer.accept(new Claim.Rejected(rejection));
             return;
         }
         Deque<SourceHandles> parts = new ArrayDeque<>();

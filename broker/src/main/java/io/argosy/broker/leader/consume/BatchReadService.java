@@ -1,22 +1,22 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.api.BatchReads;
+import io.argosy.broker.api.BatchLocatorApi;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.leader.consume.ReadPositionTracker.ClientPosition;
+import io.argosy.broker.leader.consume.RecreatedTopicOffsetGuard.ClientPosition;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.List;
 import java.util.Optional;
 
-/** Implements {@link BatchReads} on the applied state. Committed entries never change, so any replica can serve it. */
+/** Implements {@link BatchLocatorApi} on the applied state. Committed entries never change, so any replica can serve it. */
 public record BatchReadService(ConsumeService consuming, QueueIndex queues, ClientRegistry clients)
-        implements BatchReads {
+        implements BatchLocatorApi {
 
     @Override
     public Cursor open(Caller caller, QueueName queue, String clientTopic, long offset) {
@@ -55,7 +55,7 @@ public record BatchReadService(ConsumeService consuming, QueueIndex queues, Clie
         public Lookup locate(int runsMax) {
             Bounds bounds = bounds();
             if (offset > bounds.minOffset() && position.isOfDeletedTopic(offset)) {
-                String text = ReadPositionTracker.recreated(clientTopic, offset, bounds.minOffset());
+                String text = RecreatedTopicOffsetGuard.recreated(clientTopic, offset, bounds.minOffset());
                 return error(ErrorCode.PRECONDITION_FAILED, text, bounds.minOffset(), bounds);
             }
             sent(offset);
@@ -67,7 +67,8 @@ public record BatchReadService(ConsumeService consuming, QueueIndex queues, Clie
             if (offset >= bounds.maxOffset()) {
                 return new Lookup(List.of(), Optional.empty(), offset, bounds);
             }
-            List<MessageRun> runs = locator.queues.locate(topicId, queueId, offset, Integer.MAX_VALUE, runsMax);
+            List<ConsecutiveMessageRange> runs =
+                    locator.queues.locate(topicId, queueId, offset, Integer.MAX_VALUE, runsMax);
             boolean trimmedMeanwhile = runs.isEmpty() || runs.get(0).baseOffset() > offset;
             return trimmedMeanwhile ? outOfRange(bounds()) : new Lookup(runs, Optional.empty(), offset, bounds);
         }

@@ -2,15 +2,15 @@ package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ConsumerOffsetApi;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.api.MessageLeases;
-import io.argosy.broker.api.Offsets;
 import io.argosy.broker.api.PendingRequest;
-import io.argosy.broker.api.QueueReads;
+import io.argosy.broker.api.PullByOffsetApi;
+import io.argosy.broker.api.ReceiveAndAckApi;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.deadletter.DeadLetterLister;
 import io.argosy.broker.leader.deadletter.DeadLetterMover;
@@ -18,24 +18,24 @@ import io.argosy.broker.leader.deadletter.DeadLetterOperations;
 import io.argosy.broker.leader.deadletter.ManualDeadLetterMove;
 import io.argosy.broker.leader.deadletter.RedriveJob;
 import io.argosy.broker.leader.deadletter.RetentionDeadLetterJob;
-import io.argosy.broker.leader.leases.AbsentFilterBacklog;
 import io.argosy.broker.leader.leases.ConsumeConfig;
-import io.argosy.broker.leader.leases.ConsumerGroupPolicies;
+import io.argosy.broker.leader.leases.DeliverySettingsResolver;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.leader.leases.FailureBackoff;
-import io.argosy.broker.leader.leases.FilterBacklogCounter;
+import io.argosy.broker.leader.leases.FailingConsumerBackoff;
 import io.argosy.broker.leader.leases.FilterScanner;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
 import io.argosy.broker.leader.leases.LeaseContext;
+import io.argosy.broker.leader.leases.OfflineFilterBacklog;
+import io.argosy.broker.leader.leases.OfflineFilterBacklogCounter;
 import io.argosy.broker.leader.leases.ProgressReplicator;
 import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.leader.publish.AtomicAckClaimer;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConsumerGroupSettings.Pause;
-import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
@@ -91,7 +91,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     public record Dependencies(
             RaftNode raft,
             CommandProposer proposals,
-            Leadership leadership,
+            LeadershipView leadership,
             TopicCatalog topics,
             TopicAccessChecker uses,
             ConsumerGroupTable applied,
@@ -128,13 +128,13 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final EventLoop loop;
     private final ProgressReplicator proposer;
     private final LeaderSubscriptions term;
-    private final LeaseService leaseCalls;
+    private final ReceiveAndAckService leaseCalls;
     private final DeadLetterMover deadLetters;
     private final PullService pulls;
     private final StartOffsetResolver starts = new StartOffsetResolver(this);
-    private final ReadPositionTracker positions = new ReadPositionTracker();
+    private final RecreatedTopicOffsetGuard positions = new RecreatedTopicOffsetGuard();
 
-    private final ConsumerGroupPolicies policies;
+    private final DeliverySettingsResolver policies;
     private final LeaseContext leases;
     /** Whether any consumer has requested messages yet. Until then, the event loop is not notified of new messages. */
     private volatile boolean consumed;
@@ -145,7 +145,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      */
     private volatile BiPredicate<String, String> readElsewhere = (group, topic) -> false;
 
-    private volatile RemotingConsumerCoordinator remoting = RemotingConsumerCoordinator.NONE;
+    private volatile RemotingPullCoordinator remoting = RemotingPullCoordinator.NONE;
 
     private volatile Function<String, List<TopicQueues>> elsewhere = topic -> List.of();
 
@@ -169,7 +169,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         this.loop = loop;
         this.proposer = new ProgressReplicator(parts.proposals(), loop, parts.clock());
         RetryFeatures retry = parts.attempts();
-        this.policies = new ConsumerGroupPolicies(
+        this.policies = new DeliverySettingsResolver(
                 parts.applied(), retry.limited(), parts.filtersKept(), retry.backoff(), retry.ackTimeouts());
 
         this.leases = new LeaseContext(
@@ -192,7 +192,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         this.deadLetters = new DeadLetterMover(leases, term, parts.attempts().dlqRetention());
 
         this.pulls = new PullService(this);
-        this.leaseCalls = new LeaseService(this, new MissingTopicWaiters(this));
+        this.leaseCalls = new ReceiveAndAckService(this, new MissingTopicWaiters(this));
         term.onEnd(pulls::termEnded);
         proposer.onLost(() -> term.restart(parts.leadership().view()));
         loop.onTurnEnd(() -> {
@@ -271,11 +271,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /** Sets the listener for the pulls and commits of remoting consumers. */
-    public void track(RemotingConsumerCoordinator consumers) {
+    public void track(RemotingPullCoordinator consumers) {
         remoting = consumers;
     }
 
-    RemotingConsumerCoordinator remoting() {
+    RemotingPullCoordinator remoting() {
         return remoting;
     }
 
@@ -311,7 +311,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /** Returns the last read offsets of the pull and remoting consumers that this replica serves. */
-    public ReadPositionTracker positions() {
+    public RecreatedTopicOffsetGuard positions() {
         return positions;
     }
 
@@ -372,15 +372,15 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         });
     }
 
-    public MessageLeases leases() {
+    public ReceiveAndAckApi leases() {
         return leaseCalls;
     }
 
-    public QueueReads reads() {
+    public PullByOffsetApi reads() {
         return pulls;
     }
 
-    public Offsets offsets() {
+    public ConsumerOffsetApi offsets() {
         return new OffsetService(this);
     }
 
@@ -423,7 +423,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         long now = parts.clock().millis();
         replaceGroup(
                 name,
-                nonce -> ResolveDeletion.ofGroup(now, groupId, step, now + UndoWindow.DELETION.toMillis(), nonce, name),
+                nonce -> RestoreOrPurgeDeleted.ofGroup(
+                        now, groupId, step, now + UndoWindow.DELETION.toMillis(), nonce, name),
                 answer);
     }
 
@@ -596,8 +597,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Lists the group's retained filters with their backlog. A filter is retained for a while after its last consumer
      * has left, so that its messages are not skipped. Thread-safe.
      */
-    public void absentFilters(String group, Consumer<List<AbsentFilterBacklog>> answer) {
-        FilterBacklogCounter.count(leases, group, answer);
+    public void absentFilters(String group, Consumer<List<OfflineFilterBacklog>> answer) {
+        OfflineFilterBacklogCounter.count(leases, group, answer);
     }
 
     /**
@@ -605,7 +606,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Thread-safe.
      */
     public int countAbsentFilters(String group, TopicView topic) {
-        return FilterBacklogCounter.filters(leases, group, topic);
+        return OfflineFilterBacklogCounter.filters(leases, group, topic);
     }
 
     /**
@@ -687,11 +688,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Returns the group's backoff status in the topic. A group backs off while its consumers fail on every message.
      * Empty if it is not backing off, or if this replica is not the leader. Thread-safe.
      */
-    public Optional<FailureBackoff.BackoffStatus> backoff(String group, int topicId) {
+    public Optional<FailingConsumerBackoff.BackoffStatus> backoff(String group, int topicId) {
         return term.backoff(new GroupTopicKey(group, topicId));
     }
 
-    ConsumerGroupPolicies policies() {
+    DeliverySettingsResolver policies() {
         return policies;
     }
 
@@ -733,8 +734,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Creates the memory reservation for one response. It counts against the response memory that the caller's user may
      * use.
      */
-    ResponseMemory responseMemory(Caller caller) {
-        return new ResponseMemory(parts.responseBytes().of(caller.identity().user()));
+    ResponseMemoryReservation responseMemory(Caller caller) {
+        return new ResponseMemoryReservation(
+                parts.responseBytes().of(caller.identity().user()));
     }
 
     // ---- on the event loop ----

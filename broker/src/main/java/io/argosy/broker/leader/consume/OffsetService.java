@@ -3,9 +3,9 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ConsumerOffsetApi;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.api.Offsets;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.GroupTopicKey;
@@ -19,14 +19,14 @@ import io.argosy.wire.name.ResourceNames;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Implements {@link Offsets}. A request is validated on the calling thread; commits are ordered on the event loop. */
-record OffsetService(ConsumeService consuming) implements Offsets {
+/** Implements {@link ConsumerOffsetApi}. A request is validated on the calling thread; commits are ordered on the event loop. */
+record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
 
     @Override
     public void commit(CallContext context, GroupQueue target, long offset, Completion<EmptyResult> completion) {
         GroupQueueKey queue = authorize(context, target);
         ConsumeValidator.offset(offset);
-        ReadPositionTracker.ClientPosition reader =
+        RecreatedTopicOffsetGuard.ClientPosition reader =
                 consuming.positions().reader(context, topicOf(queue), queue.queueId(), target.remoting());
         if (reader.isStaleCommit(offset)) {
             startInNewTopic(queue, completion);

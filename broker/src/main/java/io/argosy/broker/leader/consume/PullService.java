@@ -5,7 +5,7 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.api.QueueReads;
+import io.argosy.broker.api.PullByOffsetApi;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.leases.EventLoop;
@@ -33,11 +33,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@link QueueReads}. A pull reads only applied messages and changes nothing, so it needs a quorum to
+ * Implements {@link PullByOffsetApi}. A pull reads only applied messages and changes nothing, so it needs a quorum to
  * confirm the leadership only if its offset is beyond the end of the queue. Pulls wait on the event loop and load
  * messages on the worker threads.
  */
-final class PullService implements QueueReads {
+final class PullService implements PullByOffsetApi {
 
     private static final Logger log = LoggerFactory.getLogger(PullService.class);
 
@@ -111,7 +111,7 @@ final class PullService implements QueueReads {
          * The client's tracked read position. Empty for tools and for lookups of one message, which have no position
          * and ignore a pause of the group.
          */
-        private final Optional<ReadPositionTracker.ClientPosition> reader;
+        private final Optional<RecreatedTopicOffsetGuard.ClientPosition> reader;
 
         private final long requested;
 
@@ -121,7 +121,7 @@ final class PullService implements QueueReads {
         private final int messagesMax;
         private final long pollUntilNanos;
         private final Completion<PullResult> completion;
-        private final ResponseMemory memory;
+        private final ResponseMemoryReservation memory;
         private Optional<EventLoop.Timer> timeout = Optional.empty();
         private boolean parked;
         /** Whether a quorum has confirmed the leadership since the request arrived. */
@@ -179,7 +179,7 @@ final class PullService implements QueueReads {
                 memory.release();
                 completion.complete(PullResult.empty(
                         remoting ? ErrorCode.OFFSET_NOT_FOUND : ErrorCode.PRECONDITION_FAILED,
-                        ReadPositionTracker.recreated(
+                        RecreatedTopicOffsetGuard.recreated(
                                 Namespaces.strip(context.namespace(), topic.name()), requested, min),
                         min));
                 return;
@@ -306,7 +306,7 @@ final class PullService implements QueueReads {
                     pollUntilNanos,
                     completion,
                     this::read,
-                    () -> completion.reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemory.EXHAUSTED));
+                    () -> completion.reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemoryReservation.EXHAUSTED));
         }
 
         private void park() {

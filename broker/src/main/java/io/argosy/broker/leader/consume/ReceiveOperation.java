@@ -5,12 +5,12 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.api.MessageLeases.LeaseMode;
-import io.argosy.broker.api.MessageLeases.ReceiveRequest;
+import io.argosy.broker.api.ReceiveAndAckApi.LeaseMode;
+import io.argosy.broker.api.ReceiveAndAckApi.ReceiveRequest;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.leader.leases.FailureBackoff;
+import io.argosy.broker.leader.leases.FailingConsumerBackoff;
 import io.argosy.broker.leader.leases.LeaderSubscriptions;
 import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
 import io.argosy.broker.leader.leases.LeasedBatch;
@@ -27,7 +27,7 @@ import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.name.Namespaces;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.time.Duration;
@@ -78,7 +78,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private final MessageFilter filter;
     private final CallContext context;
     private final Completion<List<DeliveredMessage>> completion;
-    private final ResponseMemory memory;
+    private final ResponseMemoryReservation memory;
 
     private Optional<ActiveSubscription> active = Optional.empty();
     private Optional<EventLoop.Timer> timeout = Optional.empty();
@@ -261,7 +261,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             leaseMillis = invisibleMillis;
         } else if (renews && consuming.policies().hasAckTimeouts()) {
             kind = Lease.Kind.RENEWABLE;
-            leaseMillis = LeaseRenewal.LEASE.toMillis();
+            leaseMillis = LeaseRenewalTerms.LEASE.toMillis();
         } else {
             kind = Lease.Kind.PUSH;
             leaseMillis = consuming.policies().ackTimeout(group, topic.isFifo()).toMillis();
@@ -277,7 +277,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private void awaitMemory() {
         unpark();
         memory.await(consuming.loop(), pollUntilNanos, completion, this::onMemoryReserved, () -> {
-            reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemory.EXHAUSTED);
+            reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemoryReservation.EXHAUSTED);
             active.orElseThrow().wake();
         });
     }
@@ -322,14 +322,14 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return;
         }
         SubscriptionDispatcher subscription = active.orElseThrow().subscription;
-        Optional<FailureBackoff.BackoffStatus> waiting =
+        Optional<FailingConsumerBackoff.BackoffStatus> waiting =
                 active.orElseThrow().backoff.status();
         if (waiting.isPresent() && subscription.hasMessages()) {
             reject(
                     ErrorCode.MESSAGE_NOT_FOUND,
                     "all messages of this topic delivered to the group have failed since "
                             + Instant.ofEpochMilli(waiting.get().sinceMillis())
-                            + ": the group receives one message every " + FailureBackoff.TRIAL_MILLIS / 1000
+                            + ": the group receives one message every " + FailingConsumerBackoff.TRIAL_MILLIS / 1000
                             + " s until one succeeds");
             return;
         }
@@ -357,10 +357,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         reject(new BrokerError(code, text));
     }
 
-    private void reject(BrokerError refusal) {
+    private void reject(BrokerError rejection) {
         finished = true;
         memory.release();
-        completion.reject(refusal);
+        completion.reject(rejection);
     }
 
     private void deliver(LeasedBatch handOut) {
@@ -396,7 +396,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void loadAndRespond(LeasedBatch handOut, CompletableFuture<Void> confirmed) {
-        CompletableFuture<Void> unused = new DeliveryLoader(consuming.queueMessages(), topic.topicId(), handOut, memory)
+        CompletableFuture<Void> unused = new LeasedMessageLoader(
+                        consuming.queueMessages(), topic.topicId(), handOut, memory)
                 .load()
                 .thenAcceptBothAsync(
                         confirmed,
@@ -409,7 +410,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 });
     }
 
-    private void respond(LeasedBatch handOut, DeliveryLoader loaded) {
+    private void respond(LeasedBatch handOut, LeasedMessageLoader loaded) {
         if (!loaded.all().allMatch(message -> message.isFor(group))) {
             // Some messages were redriven to another group and must be skipped, so send nothing yet. Otherwise the
             // client could confirm a lease that covers them. If a failover then lost the skip, they would block their
@@ -455,7 +456,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     /**
      * Undoes the leases of messages that do not reach the client, and continues the request if it has no response yet.
      */
-    private void revoke(LeasedBatch handOut, Optional<DeliveryLoader> loading, boolean answered) {
+    private void revoke(LeasedBatch handOut, Optional<LeasedMessageLoader> loading, boolean answered) {
         ActiveSubscription opened = active.orElseThrow();
         if (opened.closed()) {
             enterAgain(() -> revoke(handOut, loading, answered), () -> {
@@ -496,7 +497,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             }
         }
         if (!answered && !completion.cancelled()) {
-            if (loading.filter(DeliveryLoader::foundNoMemory).isPresent()) {
+            if (loading.filter(LeasedMessageLoader::foundNoMemory).isPresent()) {
                 finished = false;
                 awaitMemory();
                 return;

@@ -4,7 +4,7 @@
  * response, unless the topic is ordered, but leased messages are returned only after a quorum round that began after
  * the request.
  *
- * <p>{@link ConsumeService} assembles {@link LeaseService}, {@link PullService} and {@link OffsetService}. Requests arrive on any
+ * <p>{@link ConsumeService} assembles {@link ReceiveAndAckService}, {@link PullService} and {@link OffsetService}. Requests arrive on any
  * thread and are decided on the event loop. Workers look up and read messages, and complete the requests that return
  * them. This package knows no client protocol, connections or forwarding.
  */

@@ -68,7 +68,7 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
         default Optional<BrokerError> error() {
             return this instanceof Busy<R> busy
                     ? Optional.of(BrokerError.later(busy.reason))
-                    : this instanceof Rejected<R> refused ? Optional.of(refused.why) : Optional.empty();
+                    : this instanceof Rejected<R> rejected ? Optional.of(rejected.why) : Optional.empty();
         }
 
         default boolean isDone() {
@@ -93,9 +93,9 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
          * retries at the next leader.
          */
         default void end(PendingRequest sink) {
-            Optional<BrokerError> refusal = error();
-            if (refusal.isPresent()) {
-                sink.reject(refusal.get());
+            Optional<BrokerError> rejection = error();
+            if (rejection.isPresent()) {
+                sink.reject(rejection.get());
             } else if (this instanceof Unknown) {
                 sink.outcomeUnknown();
             } else if (this instanceof NotLeader) {

@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * Tracks the broker group's leader for the layers above Raft. A new leader serves requests only after it has applied an
  * entry of its own term. Until then, entries committed in earlier terms may not be visible locally (thesis 6.4).
  */
-public final class LeadershipTracker implements Leadership {
+public final class LeadershipTracker implements LeadershipView {
 
     private final ReplicaId self;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();

@@ -68,8 +68,8 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
             access.require(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
             access.require(caller, Action.SUBSCRIBE, Resource.GROUP, group);
             return Optional.empty();
-        } catch (BrokerError refusal) {
-            return Optional.of(refusal);
+        } catch (BrokerError rejection) {
+            return Optional.of(rejection);
         }
     }
 
@@ -90,8 +90,8 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
             throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
         });
         access.require(caller, Action.SUBSCRIBE, Resource.GROUP, name);
-        reserve(caller::identity, Resource.GROUP, name).ifPresent(refusal -> {
-            throw refusal;
+        reserve(caller::identity, Resource.GROUP, name).ifPresent(rejection -> {
+            throw rejection;
         });
         return name;
     }

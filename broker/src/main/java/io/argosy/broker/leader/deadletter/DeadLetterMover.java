@@ -262,10 +262,10 @@ public final class DeadLetterMover {
                                 + ORIGIN_TOPIC + " <> '" + name + "'\"");
                 return;
             }
-            Optional<String> refusal =
+            Optional<String> rejection =
                     dead.mode.isRedrive() ? dead.guard.problem(topic.get().name()) : Optional.empty();
-            if (refusal.isPresent()) {
-                finishOnLoop(dead, refusal.get());
+            if (rejection.isPresent()) {
+                finishOnLoop(dead, rejection.get());
                 return;
             }
             release = dead.mode.isRedrive() ? toOrigin(dead, topic.get(), message) : toDlq(dead, topic.get(), message);

@@ -153,28 +153,28 @@ public final class ConsumerCrashTracker {
     // ---- attempt outcomes ----
 
     /** Classifies an attempt whose lease has expired. */
-    AttemptFailure onExpiry(UnackedMessage message) {
+    DeliveryFailureKind onExpiry(UnackedMessage message) {
         ConsumerState consumer = consumer(message.lease.clientId());
         boolean reconnected = consumer.lostNanos
                 .filter(nanos -> nanos - message.leasedNanos >= 0)
                 .isPresent();
         boolean answerLost = message.maybeLost || (consumer.polling && (message.lease.autoRenew() || reconnected));
         return answerLost
-                ? AttemptFailure.ANSWER_LOST
-                : consumer.polling ? AttemptFailure.TIME_OVER : onTermination(message);
+                ? DeliveryFailureKind.ANSWER_LOST
+                : consumer.polling ? DeliveryFailureKind.TIME_OVER : onTermination(message);
     }
 
     /** Classifies an attempt whose consumer has terminated, possibly because of this message. */
-    AttemptFailure onTermination(UnackedMessage message) {
+    DeliveryFailureKind onTermination(UnackedMessage message) {
         String clientId = message.lease.clientId();
         ConsumerState consumer = consumer(clientId);
         if (saidGoodbye.test(clientId)) {
-            return AttemptFailure.TAKEN_BACK;
+            return DeliveryFailureKind.TAKEN_BACK;
         }
         boolean alone = Math.max(consumer.hadMessages, consumer.messages) <= 1;
         boolean tried =
                 isInTrial(clientId) && consumer.trial.filter(message::equals).isPresent();
-        return alone || tried ? AttemptFailure.CONSUMER_ENDED : AttemptFailure.CONSUMER_ENDED_WITH_SEVERAL;
+        return alone || tried ? DeliveryFailureKind.CONSUMER_ENDED : DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL;
     }
 
     /** Advances the clock by which leases expire. Used by tests of applications. */

@@ -39,7 +39,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
 
     private final LeaseContext context;
     private final EventLoop loop;
-    private final AbsentFilterTracker absentFilters;
+    private final OfflineFilterTracker absentFilters;
     private final String group;
     private final TopicView topic;
     private Optional<LeaderSubscriptions.ActiveSubscription> room = Optional.empty();
@@ -53,7 +53,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     FilterScanScheduler(LeaseContext context, String group, TopicView topic) {
         this.context = context;
         this.loop = context.loop();
-        this.absentFilters = new AbsentFilterTracker(context, group, topic.topicId());
+        this.absentFilters = new OfflineFilterTracker(context, group, topic.topicId());
         this.group = group;
         this.topic = topic;
         this.audienceUntilNanos = loop.nanoTime();
@@ -107,7 +107,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     @Override
-    public void scan(int queueId, FilterMatches ahead, long limit) {
+    public void scan(int queueId, FilterMatchOffsets ahead, long limit) {
         long from = ahead.end();
         context.workers().execute(() -> {
             CompletableFuture<ScanResult> sight;
@@ -174,7 +174,11 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     private void onScanned(
-            int queueId, FilterMatches ahead, long limit, @Nullable ScanResult found, @Nullable Throwable failure) {
+            int queueId,
+            FilterMatchOffsets ahead,
+            long limit,
+            @Nullable ScanResult found,
+            @Nullable Throwable failure) {
         LeaderSubscriptions.ActiveSubscription opened = room.orElseThrow();
         if (opened.closed()) {
             return;

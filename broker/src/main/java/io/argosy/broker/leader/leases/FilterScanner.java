@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.state.filter.MessageFilter;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.StoredMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -76,7 +76,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         private final long limit;
         private final int enough;
         private final long bytesMax;
-        private final MessageScanner scan = new MessageScanner();
+        private final ProtoMessageValidator scan = new ProtoMessageValidator();
         private final List<StoredMessage> wanted = new ArrayList<>();
         private final Deque<Range> candidates = new ArrayDeque<>();
         private long start;

@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.leader.core.CommandProposer;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
@@ -11,7 +11,7 @@ import io.argosy.broker.state.group.QueueProgress;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.name.ResourceNames;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -104,11 +104,14 @@ public final class LeaderSubscriptions {
 
         private long loggedNanos;
         private boolean retryScheduled;
-        private final SubscriptionHistory history;
-        public final FailureBackoff backoff;
+        private final SubscriptionTermState history;
+        public final FailingConsumerBackoff backoff;
 
         ActiveSubscription(
-                GroupTopicKey key, String topicName, SubscriptionDispatcher subscription, SubscriptionHistory history) {
+                GroupTopicKey key,
+                String topicName,
+                SubscriptionDispatcher subscription,
+                SubscriptionTermState history) {
             this.history = history;
             this.backoff = history.backoff;
             this.key = key;
@@ -238,7 +241,7 @@ public final class LeaderSubscriptions {
     private final InstantSource clock;
     private final ConsumerGroupTable applied;
     private final ProgressReplicator proposer;
-    private final ConsumerGroupPolicies policies;
+    private final DeliverySettingsResolver policies;
     private final ExhaustedListener deadLetters;
 
     private State state = State.FOLLOWING;
@@ -251,11 +254,11 @@ public final class LeaderSubscriptions {
     private final List<DeferredRequest> whenLeading = new ArrayList<>();
     private Runnable onEnd = () -> {};
     private final ConsumerCrashTracker consumers;
-    private final ResponsesInFlight responses = new ResponsesInFlight();
+    private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
     private final Map<Integer, Set<ActiveSubscription>> byTopic = new HashMap<>();
     /** Concurrent, because other threads read the backoff state. */
-    private final Map<GroupTopicKey, SubscriptionHistory> histories = new ConcurrentHashMap<>();
+    private final Map<GroupTopicKey, SubscriptionTermState> histories = new ConcurrentHashMap<>();
 
     private final Set<String> knownGroups = new HashSet<>();
     /** The deferred requests of subscriptions that are suspended, for example during a seek. */
@@ -279,7 +282,7 @@ public final class LeaderSubscriptions {
         onEnd = listener;
     }
 
-    public void leadership(Leadership.View view) {
+    public void leadership(LeadershipView.View view) {
         if (state != State.FOLLOWING && (!view.self() || view.term() != term)) {
             end();
         }
@@ -296,7 +299,7 @@ public final class LeaderSubscriptions {
      * Discards the in-memory state. If this replica is still the leader, it confirms its leadership with a quorum and
      * rebuilds the state.
      */
-    public void restart(Leadership.View view) {
+    public void restart(LeadershipView.View view) {
         if (state != State.FOLLOWING) {
             end();
             leadership(view);
@@ -394,7 +397,7 @@ public final class LeaderSubscriptions {
     }
 
     /** Returns the responses in flight. Thread-safe. */
-    public ResponsesInFlight responses() {
+    public InFlightReceiveResponses responses() {
         return responses;
     }
 
@@ -415,7 +418,7 @@ public final class LeaderSubscriptions {
      * Loads a closed subscription so that its leases can be marked as confirmed, which happens only in open
      * subscriptions. A busy consumer may not poll, and thereby reopen it, in time.
      */
-    private void openToConfirm(GroupTopicKey key, SubscriptionHistory history) {
+    private void openToConfirm(GroupTopicKey key, SubscriptionTermState history) {
         boolean hasLeases = applied.copyOf(key.group, key.topicId).values().stream()
                 .anyMatch(queue -> !queue.leases().isEmpty());
         context.topics()
@@ -427,7 +430,7 @@ public final class LeaderSubscriptions {
     /** Skips time in an application's test. The clock must have been advanced already. */
     public void skipTime(Duration time) {
         consumers.skipTime(time);
-        if (time.compareTo(LeaseRenewal.TOTAL_MAX) < 0) {
+        if (time.compareTo(LeaseRenewalTerms.TOTAL_MAX) < 0) {
             graceEndMillis += time.toMillis();
             subscriptions.values().forEach(room -> room.subscription.held.pushLeases.skipTime(time));
         }
@@ -443,7 +446,7 @@ public final class LeaderSubscriptions {
     }
 
     /** Returns the subscription's backoff; empty unless all its messages fail. Thread-safe. */
-    public Optional<FailureBackoff.BackoffStatus> backoff(GroupTopicKey key) {
+    public Optional<FailingConsumerBackoff.BackoffStatus> backoff(GroupTopicKey key) {
         return Optional.ofNullable(histories.get(key)).flatMap(history -> history.backoff.status());
     }
 
@@ -597,7 +600,7 @@ public final class LeaderSubscriptions {
         log.info("serving consumers term={}", term);
         state = State.LEADING;
         beganMillis = clock.millis();
-        graceEndMillis = beganMillis + LeaseRenewal.LEASE.toMillis();
+        graceEndMillis = beganMillis + LeaseRenewalTerms.LEASE.toMillis();
         List<DeferredRequest> waiting = List.copyOf(whenLeading);
         whenLeading.clear();
         waiting.forEach(call -> call.leading.run());
@@ -645,9 +648,9 @@ public final class LeaderSubscriptions {
             }
         };
         var ends = new GroupAttemptLimit(key.group, topic.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
-        SubscriptionHistory history = histories.computeIfAbsent(
+        SubscriptionTermState history = histories.computeIfAbsent(
                 key,
-                first -> new SubscriptionHistory(new FailureBackoff(
+                first -> new SubscriptionTermState(new FailingConsumerBackoff(
                         key.group, topic.name(), () -> policies.backsOff(key.group), consumers::steadyMillis, clock)));
         SubscriptionDispatcher subscription = new SubscriptionDispatcher(
                 key.group,

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.leases;
 
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.session.ClientLiveness;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.topic.TopicCatalog;
@@ -13,7 +13,7 @@ import java.util.concurrent.Executor;
 /** The dependencies that the lease and dead-letter code shares: the event loop, the log and the applied state. */
 public record LeaseContext(
         RaftNode raft,
-        Leadership leadership,
+        LeadershipView leadership,
         ConsumeConfig config,
         LeaderMemoryBudget memory,
         ProgressReplicator proposer,
@@ -22,7 +22,7 @@ public record LeaseContext(
         InstantSource clock,
         QueueMessageSource queueMessages,
         FilterScanner scanner,
-        ConsumerGroupPolicies policies,
+        DeliverySettingsResolver policies,
         ConsumerGroupTable applied,
         TopicCatalog topics,
         CommandProposer proposals,

@@ -18,7 +18,7 @@ import java.util.Set;
 /**
  * Tracks the delivered, unacknowledged messages of one consumer group in one topic. It validates receipt handles, and
  * acknowledges, expires and changes leases. Each message is a {@link UnackedMessage}, and each failed attempt has an
- * {@link AttemptFailure}.
+ * {@link DeliveryFailureKind}.
  *
  * <p>Changes take effect here immediately and are replicated through the {@link ProgressJournal} in the same order. Not
  * thread-safe; callers pass in the time.
@@ -69,7 +69,7 @@ public final class LeaseTable {
         void onRedeliverable(UnackedMessage delivery);
 
         /** Signals that the queue may have messages to deliver. */
-        void checkQueue(SubscriptionQueue queue);
+        void checkQueue(QueueDeliveryState queue);
     }
 
     /** The result of validating a receipt handle. */
@@ -81,7 +81,7 @@ public final class LeaseTable {
         INVALID
     }
 
-    public final PushLeases pushLeases;
+    public final PushLeaseAdjuster pushLeases;
 
     private final String group;
     private final int topicId;
@@ -93,10 +93,10 @@ public final class LeaseTable {
     private final MemoryCharge groupBytes;
     private final ProgressJournal journal;
     private final AttemptLimit lastAttempts;
-    private final FailureBackoff backoff;
+    private final FailingConsumerBackoff backoff;
     private final ConsumerCrashTracker consumers;
     private final AvailabilityListener listener;
-    private final Map<Integer, SubscriptionQueue> queues = new HashMap<>();
+    private final Map<Integer, QueueDeliveryState> queues = new HashMap<>();
 
     private boolean closed;
     private long handlesFrom;
@@ -111,7 +111,7 @@ public final class LeaseTable {
             LeaderMemoryBudget memory,
             ProgressJournal journal,
             AttemptLimit lastAttempts,
-            FailureBackoff backoff,
+            FailingConsumerBackoff backoff,
             ConsumerCrashTracker consumers,
             AvailabilityListener listener) {
         this.group = group;
@@ -127,12 +127,12 @@ public final class LeaseTable {
         this.backoff = backoff;
         this.consumers = consumers;
         this.listener = listener;
-        this.pushLeases = new PushLeases(this, index, consumers);
+        this.pushLeases = new PushLeaseAdjuster(this, index, consumers);
     }
 
     /** Loads a queue's applied state. Must be called before any other use of the queue. */
-    SubscriptionQueue open(int queueId, QueueProgress progress, long end) {
-        SubscriptionQueue queue = new SubscriptionQueue(
+    QueueDeliveryState open(int queueId, QueueProgress progress, long end) {
+        QueueDeliveryState queue = new QueueDeliveryState(
                 new GroupQueueKey(group, topicId, queueId), progress, end, inOrder, groupBytes, consumers);
         queues.put(queueId, queue);
         progress.leases().forEach((offset, lease) -> track(new UnackedMessage(queue, offset, lease)));
@@ -153,14 +153,14 @@ public final class LeaseTable {
         groupBytes.close();
     }
 
-    Collection<SubscriptionQueue> queues() {
+    Collection<QueueDeliveryState> queues() {
         return queues.values();
     }
 
-    SubscriptionQueue queue(int queueId) {
+    QueueDeliveryState queue(int queueId) {
         return queues.computeIfAbsent(
                 queueId,
-                id -> new SubscriptionQueue(
+                id -> new QueueDeliveryState(
                         new GroupQueueKey(group, topicId, id), new QueueProgress(), 0, inOrder, groupBytes, consumers));
     }
 
@@ -228,7 +228,7 @@ public final class LeaseTable {
      *
      * @param visibleAtMillis the time from which the message can be redelivered, unless this was the last attempt
      */
-    private void endAttempt(UnackedMessage delivery, AttemptFailure end, long visibleAtMillis) {
+    private void endAttempt(UnackedMessage delivery, DeliveryFailureKind end, long visibleAtMillis) {
         if (delivery.lease.isStale()) {
             endStale(delivery);
             return;
@@ -305,7 +305,7 @@ public final class LeaseTable {
 
     /** Undoes the leases of messages that were never sent, without counting an attempt. */
     public void undo(int queueId, long first, int count, Lease handedOut) {
-        SubscriptionQueue queue = queue(queueId);
+        QueueDeliveryState queue = queue(queueId);
         for (UnackedMessage known :
                 List.copyOf(queue.deliveries.subMap(first, first + count).values())) {
             if (known.lease.handleNonce() != handedOut.nonce()) {
@@ -339,8 +339,8 @@ public final class LeaseTable {
                 .filter(known -> known.lease.visibleAtMillis() > nowMillis)
                 .toList();
         boolean arrivesNever = had.stream().anyMatch(known -> known.repeats >= REPEATS_MAX);
-        AttemptFailure end =
-                had.size() > 1 ? AttemptFailure.CONSUMER_ENDED_WITH_SEVERAL : AttemptFailure.CONSUMER_ENDED;
+        DeliveryFailureKind end =
+                had.size() > 1 ? DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL : DeliveryFailureKind.CONSUMER_ENDED;
         for (UnackedMessage known : had) {
             if (known.lease.isStale()) {
                 endStale(known);
@@ -428,7 +428,7 @@ public final class LeaseTable {
         if (!owns(handle)) {
             return false;
         }
-        SubscriptionQueue queue = queue(handle.queueId());
+        QueueDeliveryState queue = queue(handle.queueId());
         return handle.nonce() >= queue.progress.handlesFrom() && handle.offset() >= 0 && handle.offset() < queue.end;
     }
 
@@ -436,7 +436,7 @@ public final class LeaseTable {
         if (!isSinceLastReset(handle)) {
             return HandleStatus.INVALID;
         }
-        SubscriptionQueue queue = queue(handle.queueId());
+        QueueDeliveryState queue = queue(handle.queueId());
         long offset = handle.offset();
         boolean inItsTime = handle.visibleAtMillis() > nowMillis;
         Optional<Lease> lease = queue.progress.lease(offset);
@@ -481,7 +481,7 @@ public final class LeaseTable {
 
     public void ack(ReceiptHandle handle) {
         backoff.succeeded();
-        SubscriptionQueue queue = queue(handle.queueId());
+        QueueDeliveryState queue = queue(handle.queueId());
         find(handle.queueId(), handle.offset()).ifPresent(delivery -> {
             consumers.survived(delivery.lease.clientId(), delivery);
             forget(delivery);
@@ -491,7 +491,7 @@ public final class LeaseTable {
 
     /** Records a push consumer's negative acknowledgement. The caller then calls {@link #changeVisibility}. */
     public void nacked(ReceiptHandle handle) {
-        backoff.failed(handle.queueId(), handle.offset(), AttemptFailure.REFUSED);
+        backoff.failed(handle.queueId(), handle.offset(), DeliveryFailureKind.REFUSED);
     }
 
     /** Returns whether the handle belongs to the last delivery attempt. */
@@ -509,16 +509,16 @@ public final class LeaseTable {
      */
     public ReceiptHandle changeVisibility(
             ReceiptHandle handle, String clientId, long visibleAtMillis, long freshNonce, String failure) {
-        boolean refused = handle.autoRenew();
-        long nonce = refused ? handle.nonce() : freshNonce;
-        String kept = refused && index.canStoreFailures() ? failure : "";
-        int attempt = refused && backoff.isActive() ? handle.attempt() - 1 : handle.attempt();
+        boolean rejected = handle.autoRenew();
+        long nonce = rejected ? handle.nonce() : freshNonce;
+        String kept = rejected && index.canStoreFailures() ? failure : "";
+        int attempt = rejected && backoff.isActive() ? handle.attempt() - 1 : handle.attempt();
         UnackedMessage delivery = lease(
                 queue(handle.queueId()),
                 handle.offset(),
                 1,
-                new Lease(attempt, visibleAtMillis, nonce, refused ? "" : clientId, 0, Lease.Kind.TIMED, kept));
-        delivery.outcome = AttemptFailure.REFUSED;
+                new Lease(attempt, visibleAtMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
+        delivery.outcome = DeliveryFailureKind.REFUSED;
         delivery.maybeLost = false;
         consumers.survived(clientId, delivery);
         return new ReceiptHandle(
@@ -577,7 +577,7 @@ public final class LeaseTable {
      * @param freshNonce the nonce for the lease of a message that was never delivered
      */
     public Optional<Lease> forceReserve(int queueId, long offset, long visibleAtMillis, long freshNonce) {
-        SubscriptionQueue queue = queue(queueId);
+        QueueDeliveryState queue = queue(queueId);
         if (queue.progress.isAcked(offset)) {
             return Optional.empty();
         }
@@ -606,7 +606,7 @@ public final class LeaseTable {
 
     /** Applies an acknowledgement that an atomic send has committed, unless the group was reset since the delivery. */
     public void settled(ReceiptHandle handle) {
-        SubscriptionQueue queue = queue(handle.queueId());
+        QueueDeliveryState queue = queue(handle.queueId());
         if (handle.nonce() >= Math.max(handlesFrom, queue.progress.handlesFrom())) {
             backoff.succeeded();
             moved(handle.queueId(), handle.offset());
@@ -618,7 +618,7 @@ public final class LeaseTable {
      * the message was redelivered in the meantime.
      */
     public void moved(int queueId, long offset) {
-        SubscriptionQueue queue = queue(queueId);
+        QueueDeliveryState queue = queue(queueId);
         find(queueId, offset).ifPresent(delivery -> {
             forget(delivery);
             apply(queue, new ProgressChange.Acked(offset, 1));
@@ -628,7 +628,7 @@ public final class LeaseTable {
 
     /** Acknowledges a message that was redriven to another consumer group. It counts as neither success nor failure. */
     public void skip(int queueId, long offset) {
-        SubscriptionQueue queue = queue(queueId);
+        QueueDeliveryState queue = queue(queueId);
         if (!queue.progress.isAcked(offset)) {
             backoff.trialUnused();
             find(queueId, offset).ifPresent(this::forget);
@@ -638,7 +638,7 @@ public final class LeaseTable {
 
     /** Drops the messages below the offset, which retention has deleted. */
     public void dropBelow(int queueId, long minOffset) {
-        SubscriptionQueue queue = queue(queueId);
+        QueueDeliveryState queue = queue(queueId);
         if (minOffset > queue.progress.base()) {
             List.copyOf(queue.deliveries.headMap(minOffset, false).values()).forEach(this::forget);
             finish(queue, new ProgressChange.Advanced(minOffset));
@@ -648,7 +648,7 @@ public final class LeaseTable {
     // ---- state changes ----
 
     /** Records that the group is done with messages, which may unblock their message groups. */
-    private void finish(SubscriptionQueue queue, ProgressChange done) {
+    private void finish(QueueDeliveryState queue, ProgressChange done) {
         change(queue, done);
         listener.checkQueue(queue);
     }
@@ -658,7 +658,7 @@ public final class LeaseTable {
     }
 
     /** Leases a range of messages, and returns the last one. */
-    UnackedMessage lease(SubscriptionQueue queue, long first, int count, Lease lease) {
+    UnackedMessage lease(QueueDeliveryState queue, long first, int count, Lease lease) {
         UnackedMessage last = null;
         for (long offset = first; offset < first + count; offset++) {
             last = queue.deliveries.get(offset);
@@ -709,12 +709,12 @@ public final class LeaseTable {
         delivery.queue.poison.forget(delivery);
     }
 
-    void change(SubscriptionQueue queue, ProgressChange change) {
+    void change(QueueDeliveryState queue, ProgressChange change) {
         apply(queue, change);
         journal.record(queue.ref, change);
     }
 
-    private void apply(SubscriptionQueue queue, ProgressChange change) {
+    private void apply(QueueDeliveryState queue, ProgressChange change) {
         change.applyTo(queue.progress);
         countAcked(queue);
         queue.groups.ifPresent(groups -> {
@@ -730,7 +730,7 @@ public final class LeaseTable {
         });
     }
 
-    private void countAcked(SubscriptionQueue queue) {
+    private void countAcked(QueueDeliveryState queue) {
         ackedBytes.take(queue.progress.ackedBytes() - queue.ackedBytes);
         queue.ackedBytes = queue.progress.ackedBytes();
     }

@@ -8,7 +8,7 @@ import java.util.List;
 public final class LeasedBatch {
 
     /** A range of {@code count} consecutive offsets in a queue that share a lease. */
-    public record LeasedRange(SubscriptionQueue queue, long first, int count, Lease lease) {}
+    public record LeasedRange(QueueDeliveryState queue, long first, int count, Lease lease) {}
 
     private final boolean repeated;
     private final List<LeasedRange> slices = new ArrayList<>();

@@ -3,10 +3,10 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.state.group.ConsumeCommand;
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -177,7 +177,8 @@ public final class ProgressReplicator {
             changes = changes.subList(0, end);
             urgent = true;
         }
-        ConsumeCommand command = new ConsumeCommand(clock.millis(), List.copyOf(pendingGroups), changes);
+        UpdateConsumerProgress command =
+                new UpdateConsumerProgress(clock.millis(), List.copyOf(pendingGroups), changes);
         pendingGroups = new LinkedHashSet<>();
         // The listeners wait for the entry that contains the last pending change.
         List<Consumer<Outcome<?>>> answers = pending.isEmpty() ? takeAnswers() : new ArrayList<>();

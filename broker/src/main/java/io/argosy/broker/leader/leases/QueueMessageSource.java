@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.leases;
 
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.queue.QueueReader;
@@ -62,8 +62,8 @@ public interface QueueMessageSource extends QueueOffsetRanges {
                 return visit(index.locate(topicId, queueId, offset, messagesMax), offset, false, visitor);
             }
 
-            private long visit(List<MessageRun> runs, long offset, boolean tags, HashVisitor visitor) {
-                for (MessageRun run : runs) {
+            private long visit(List<ConsecutiveMessageRange> runs, long offset, boolean tags, HashVisitor visitor) {
+                for (ConsecutiveMessageRange run : runs) {
                     for (int i = 0; i < run.count(); i++) {
                         visitor.visit(run.baseOffset() + i, tags ? run.tagHash(i) : run.groupHash(i));
                     }

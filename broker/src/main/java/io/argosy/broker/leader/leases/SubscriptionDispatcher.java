@@ -68,10 +68,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private final boolean inOrder;
     private final ConsumeConfig config;
     private final MemoryCharge filteredBytes;
-    private final FailureBackoff backoff;
+    private final FailingConsumerBackoff backoff;
     private final SubscriptionFilters selection;
     private final SubscriptionFilters.FilterEnvironment environment;
-    private final Deque<SubscriptionQueue> ring = new ArrayDeque<>();
+    private final Deque<QueueDeliveryState> ring = new ArrayDeque<>();
     /** Whether the last {@link #take} stopped early because there was no memory to track more of the backlog. */
     private boolean backlogLimited;
 
@@ -88,7 +88,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             ProgressJournal journal,
             SubscriptionFilters.FilterEnvironment environment,
             AttemptLimit lastAttempts,
-            FailureBackoff backoff,
+            FailingConsumerBackoff backoff,
             ConsumerCrashTracker consumers) {
         this.inOrder = inOrder;
         this.environment = environment;
@@ -111,14 +111,14 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * @param start the offset at which the group starts if it has never read this queue
      */
     void open(int queueId, QueueProgress progress, long end, long start) {
-        SubscriptionQueue queue = held.open(queueId, progress, end);
+        QueueDeliveryState queue = held.open(queueId, progress, end);
         start(queue, id -> start);
         checkQueue(queue);
     }
 
     /** Records the new end offset of a queue. */
     void advanced(int queueId, long end, IntToLongFunction startOf) {
-        SubscriptionQueue queue = held.queue(queueId);
+        QueueDeliveryState queue = held.queue(queueId);
         if (end > queue.end) {
             queue.end = end;
             start(queue, startOf);
@@ -129,7 +129,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     /** Makes a message available for redelivery, or skips it if no filter matches it any more. */
     @Override
     public void onRedeliverable(UnackedMessage delivery) {
-        SubscriptionQueue queue = delivery.queue;
+        QueueDeliveryState queue = delivery.queue;
         long offset = delivery.offset;
         if (offset < queue.settled) {
             selection
@@ -144,7 +144,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Frees memory for tracking acknowledgements if it is exhausted. To do so, it ends the leases of in-flight messages
      * at the start of the queue that an offset reset has skipped.
      */
-    private void forgetSkipped(SubscriptionQueue queue) {
+    private void forgetSkipped(QueueDeliveryState queue) {
         while (held.isAckMemoryFull()) {
             long base = queue.progress.base();
             UnackedMessage first = queue.deliveries.get(base);
@@ -273,7 +273,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private LeasedBatch take(LeaseRequest claim, Redelivery again) {
         LeasedBatch handOut = new LeasedBatch(false);
         for (int turns = ring.size(); turns > 0 && handOut.messages() < claim.messagesMax; turns--) {
-            SubscriptionQueue queue = ring.pollFirst();
+            QueueDeliveryState queue = ring.pollFirst();
             queue.listed = false;
             if (again == Redelivery.NONE && capacity(again) > 0) {
                 tryNewest(queue, claim, handOut);
@@ -295,8 +295,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * to get past a long run of poison messages. If that message fails, the next test takes the next message in order.
      * In an ordered topic, this only selects the message group.
      */
-    private void tryNewest(SubscriptionQueue queue, LeaseRequest claim, LeasedBatch handOut) {
-        FilterMatches ahead = selection.of(queue, claim.filter);
+    private void tryNewest(QueueDeliveryState queue, LeaseRequest claim, LeasedBatch handOut) {
+        FilterMatchOffsets ahead = selection.of(queue, claim.filter);
         OptionalLong newest;
         if (queue.deliveries.containsKey(queue.triedNewest)) {
             newest = OptionalLong.empty();
@@ -310,7 +310,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         scanMore(queue, ahead);
     }
 
-    private void take(SubscriptionQueue queue, Redelivery again, LeaseRequest claim, LeasedBatch handOut) {
+    private void take(QueueDeliveryState queue, Redelivery again, LeaseRequest claim, LeasedBatch handOut) {
         redeliver(queue, again, offset -> true, claim, handOut);
         while (queue.progress.next() < limit(queue)) {
             int room = Math.min(claim.messagesMax - handOut.messages(), capacity(again));
@@ -329,7 +329,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     private void redeliver(
-            SubscriptionQueue queue, Redelivery again, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
+            QueueDeliveryState queue, Redelivery again, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
         switch (again) {
             case LOWEST -> giveDue(queue, wanted, claim, handOut);
             case IN_TURN -> giveInTurn(queue, wanted, claim, handOut);
@@ -341,7 +341,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Redelivers the failed messages in rotation during a backoff. Suspected poison messages rotate too: they are
      * normally ranked by attempt count, which does not change during a backoff.
      */
-    private void giveInTurn(SubscriptionQueue queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
+    private void giveInTurn(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
         for (Map<Long, UnackedMessage> part :
                 List.of(queue.due.tailMap(queue.tried, false), queue.due.headMap(queue.tried, true))) {
             for (UnackedMessage delivery : part.values()) {
@@ -356,7 +356,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /** Redelivers the messages that are due, lowest offset first. */
-    private void giveDue(SubscriptionQueue queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
+    private void giveDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
         Optional<UnackedMessage> suspect = queue.poison.next(claim.clientId, wanted);
         for (Map.Entry<Long, UnackedMessage> next = queue.due.firstEntry();
                 next != null && handOut.messages() < claim.messagesMax;
@@ -368,8 +368,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    private void takeWanted(SubscriptionQueue queue, Redelivery again, LeaseRequest claim, LeasedBatch handOut) {
-        FilterMatches ahead = selection.of(queue, claim.filter);
+    private void takeWanted(QueueDeliveryState queue, Redelivery again, LeaseRequest claim, LeasedBatch handOut) {
+        FilterMatchOffsets ahead = selection.of(queue, claim.filter);
         redeliver(queue, again, ahead::matches, claim, handOut);
         OptionalLong next = ahead.next();
         while (next.isPresent()) {
@@ -393,8 +393,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     /** Leases the first pending messages of the message groups that are not blocked. */
     private void takeInOrder(
-            SubscriptionQueue queue,
-            MessageGroupScheduler groups,
+            QueueDeliveryState queue,
+            FifoDeliveryScheduler groups,
             Redelivery again,
             LeaseRequest claim,
             LeasedBatch handOut) {
@@ -413,17 +413,17 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * them, in which case scanning further may find more messages for the request.
      */
     private boolean takeFree(
-            SubscriptionQueue queue,
-            MessageGroupScheduler groups,
+            QueueDeliveryState queue,
+            FifoDeliveryScheduler groups,
             Redelivery again,
             LeaseRequest claim,
             LeasedBatch handOut) {
-        Optional<FilterMatches> ahead =
+        Optional<FilterMatchOffsets> ahead =
                 claim.filter.isAll() ? Optional.empty() : Optional.of(selection.of(queue, claim.filter));
         boolean unwanted = false;
-        List<MessageGroupScheduler.PendingGroup> aside = new ArrayList<>();
+        List<FifoDeliveryScheduler.PendingGroup> aside = new ArrayList<>();
         while (handOut.messages() < claim.messagesMax) {
-            Optional<MessageGroupScheduler.PendingGroup> next = groups.pollFree();
+            Optional<FifoDeliveryScheduler.PendingGroup> next = groups.pollFree();
             if (next.isEmpty()) {
                 break;
             }
@@ -453,7 +453,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return isShort && unwanted;
     }
 
-    private void scanMore(SubscriptionQueue queue, FilterMatches ahead) {
+    private void scanMore(QueueDeliveryState queue, FilterMatchOffsets ahead) {
         long limit = limit(queue);
         backlogLimited |= !selection.scanMore(queue, ahead, limit) || (ahead.end() >= limit && limit < queue.end);
     }
@@ -465,19 +465,19 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * @param hashes the message group hashes from offset {@code first}; 0 for a message without a group
      */
     void groupsScanned(int queueId, long minOffset, long first, List<Integer> hashes) {
-        SubscriptionQueue queue = held.queue(queueId);
-        MessageGroupScheduler groups = queue.groups.orElseThrow();
+        QueueDeliveryState queue = held.queue(queueId);
+        FifoDeliveryScheduler groups = queue.groups.orElseThrow();
         held.dropBelow(queueId, minOffset);
         groups.scanned(first, hashes);
         checkQueue(queue);
     }
 
-    private static boolean isUntouched(SubscriptionQueue queue, long offset) {
+    private static boolean isUntouched(QueueDeliveryState queue, long offset) {
         return !queue.progress.isAcked(offset) && queue.progress.lease(offset).isEmpty();
     }
 
     /** Applies the result of a filter scan, which found exactly these matches below {@code end}. */
-    void scanned(int queueId, FilterMatches ahead, long end, List<Long> wanted) {
+    void scanned(int queueId, FilterMatchOffsets ahead, long end, List<Long> wanted) {
         ahead.scanned(end, wanted);
         evaluate(held.queue(queueId));
     }
@@ -491,7 +491,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    private void evaluate(SubscriptionQueue queue) {
+    private void evaluate(QueueDeliveryState queue) {
         selection.matches(queue, limit(queue)).ifPresent(judges -> {
             setAside(queue, judges);
             if (!judges.acceptsAll()) {
@@ -503,7 +503,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /** Marks the messages that match no connected consumer's filter, so that they do not block their message groups. */
-    private static void setAside(SubscriptionQueue queue, SubscriptionFilters.QueueMatches judges) {
+    private static void setAside(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
         if (queue.groups.isPresent()) {
             if (!queue.present.containsAll(judges.present())) {
                 queue.restoreAside();
@@ -513,7 +513,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    private void skipUnmatched(SubscriptionQueue queue, SubscriptionFilters.QueueMatches judges) {
+    private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
         long decided = judges.decided();
         if (decided > queue.settled) {
             long from = Math.max(queue.settled, queue.progress.base());
@@ -527,7 +527,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Skips the messages in the range that match no filter, neither of a connected consumer nor of one that left
      * recently.
      */
-    private void skipUnmatched(SubscriptionQueue queue, SubscriptionFilters.QueueMatches judges, long from, long to) {
+    private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges, long from, long to) {
         // Jump over acknowledged ranges, of which there may be millions.
         long first = queue.progress.nextUnacked(from);
         while (first < to) {
@@ -541,7 +541,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Skips messages that are kept only for the filters of departed consumers, if memory is exhausted and they would
      * stall the queue.
      */
-    private void freeMemory(SubscriptionQueue queue, SubscriptionFilters.QueueMatches judges) {
+    private void freeMemory(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
         long before = Math.min(queue.end - config.spanMax(), judges.decidedByPresent());
         long base = queue.progress.base();
         if (held.isAckMemoryFull() && base < before && !judges.absent().isEmpty()) {
@@ -553,7 +553,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /** Acknowledges a range of unmatched messages, except for those that are still leased. */
-    private void skip(SubscriptionQueue queue, long from, long to) {
+    private void skip(QueueDeliveryState queue, long from, long to) {
         long first = from;
         for (UnackedMessage delivery :
                 List.copyOf(queue.deliveries.subMap(from, to).values())) {
@@ -569,28 +569,28 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         skipRange(queue, first, to);
     }
 
-    private void skipRange(SubscriptionQueue queue, long first, long end) {
+    private void skipRange(QueueDeliveryState queue, long first, long end) {
         if (first < end) {
             held.change(queue, new ProgressChange.Acked(first, (int) (end - first)));
         }
     }
 
     private void give(
-            SubscriptionQueue queue, long first, int count, int attempt, LeaseRequest claim, LeasedBatch handOut) {
+            QueueDeliveryState queue, long first, int count, int attempt, LeaseRequest claim, LeasedBatch handOut) {
         Lease lease = new Lease(
                 attempt, claim.visibleAtMillis, claim.nonce, claim.clientId, claim.attemptKey, claim.kind, "");
         handOut.add(new LeasedBatch.LeasedRange(queue, first, count, lease));
         held.lease(queue, first, count, lease);
     }
 
-    private void start(SubscriptionQueue queue, IntToLongFunction startOf) {
+    private void start(QueueDeliveryState queue, IntToLongFunction startOf) {
         if (!queue.progress.opened()) {
             held.change(queue, new ProgressChange.Opened(startOf.applyAsLong(queue.ref.queueId())));
         }
     }
 
     @Override
-    public void checkQueue(SubscriptionQueue queue) {
+    public void checkQueue(QueueDeliveryState queue) {
         if (!queue.listed && queue.hasMessages()) {
             queue.listed = true;
             ring.addLast(queue);
@@ -602,7 +602,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Continues the filter scans once all known matches are acknowledged. Receive requests cannot be relied on to
      * trigger these scans, because the remaining messages may match no filter and only need to be skipped.
      */
-    private void evaluateMore(SubscriptionQueue queue) {
+    private void evaluateMore(QueueDeliveryState queue) {
         long base = queue.progress.base();
         if (selection.isSelective() && base >= queue.settled && base < queue.end && base != queue.evaluatedAt) {
             queue.evaluatedAt = base;
@@ -614,7 +614,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Returns the offset below which messages can be delivered. Out-of-order acknowledgements take memory; once it is
      * exhausted, delivery stays within a fixed distance of the first unacknowledged message.
      */
-    private long limit(SubscriptionQueue queue) {
+    private long limit(QueueDeliveryState queue) {
         return held.isAckMemoryFull() ? Math.min(queue.end, queue.progress.base() + config.spanMax()) : queue.end;
     }
 }

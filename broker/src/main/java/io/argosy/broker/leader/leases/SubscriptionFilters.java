@@ -57,7 +57,7 @@ final class SubscriptionFilters {
         void askedForAll();
 
         /** Scans from the end of the known matches up to the limit, and reports to {@link SubscriptionDispatcher#scanned}. */
-        void scan(int queueId, FilterMatches ahead, long limit);
+        void scan(int queueId, FilterMatchOffsets ahead, long limit);
 
         /** Scans the message groups of a range, and reports to {@link SubscriptionDispatcher#groupsScanned}. */
         void scanGroups(int queueId, long from, long limit);
@@ -78,7 +78,7 @@ final class SubscriptionFilters {
      * @param present the matches of connected consumers' filters; never empty
      * @param absent the matches of filters that are retained after their consumers have left
      */
-    record QueueMatches(List<FilterMatches> present, List<FilterMatches> absent) {
+    record QueueMatches(List<FilterMatchOffsets> present, List<FilterMatchOffsets> absent) {
 
         /** Returns the offset up to which the queue has been scanned for all filters of connected consumers. */
         long decidedByPresent() {
@@ -100,10 +100,10 @@ final class SubscriptionFilters {
 
         long nextMatch(long from, long limit) {
             long wanted = limit;
-            for (FilterMatches ahead : present) {
+            for (FilterMatchOffsets ahead : present) {
                 wanted = ahead.nextMatch(from, wanted);
             }
-            for (FilterMatches ahead : absent) {
+            for (FilterMatchOffsets ahead : absent) {
                 wanted = ahead.nextMatch(from, wanted);
             }
             return wanted;
@@ -113,8 +113,8 @@ final class SubscriptionFilters {
             return new QueueMatches(present, List.of());
         }
 
-        private static long decided(List<FilterMatches> all) {
-            return all.stream().mapToLong(FilterMatches::end).min().orElse(Long.MAX_VALUE);
+        private static long decided(List<FilterMatchOffsets> all) {
+            return all.stream().mapToLong(FilterMatchOffsets::end).min().orElse(Long.MAX_VALUE);
         }
     }
 
@@ -126,12 +126,12 @@ final class SubscriptionFilters {
     /** The filter of each client's latest receive request. */
     private final Map<String, MessageFilter> asked = new HashMap<>();
 
-    private final Map<Integer, Map<MessageFilter, FilterMatches>> lookaheads = new HashMap<>();
+    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> lookaheads = new HashMap<>();
     /**
      * The matches of the filters whose consumers have left. Offsets are dropped once they are evaluated, so the queue
      * must be scanned again if such a consumer returns.
      */
-    private final Map<Integer, Map<MessageFilter, FilterMatches>> absent = new HashMap<>();
+    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> absent = new HashMap<>();
 
     private ActiveFilters evaluated = new ActiveFilters(Set.of(), Set.of());
     private int selective;
@@ -167,14 +167,16 @@ final class SubscriptionFilters {
     }
 
     /** Returns the filter's known matches in the queue. */
-    FilterMatches of(SubscriptionQueue queue, MessageFilter filter) {
+    FilterMatchOffsets of(QueueDeliveryState queue, MessageFilter filter) {
         return of(lookaheads, queue, filter);
     }
 
-    private FilterMatches of(
-            Map<Integer, Map<MessageFilter, FilterMatches>> known, SubscriptionQueue queue, MessageFilter filter) {
-        FilterMatches ahead = known.computeIfAbsent(queue.ref.queueId(), id -> new HashMap<>())
-                .computeIfAbsent(filter, first -> new FilterMatches(first, queue.progress.base(), memory));
+    private FilterMatchOffsets of(
+            Map<Integer, Map<MessageFilter, FilterMatchOffsets>> known,
+            QueueDeliveryState queue,
+            MessageFilter filter) {
+        FilterMatchOffsets ahead = known.computeIfAbsent(queue.ref.queueId(), id -> new HashMap<>())
+                .computeIfAbsent(filter, first -> new FilterMatchOffsets(first, queue.progress.base(), memory));
         ahead.forgetDone(queue.progress);
         return ahead;
     }
@@ -184,7 +186,7 @@ final class SubscriptionFilters {
      *
      * @return false if there is no memory for more matches
      */
-    boolean scanMore(SubscriptionQueue queue, FilterMatches ahead, long limit) {
+    boolean scanMore(QueueDeliveryState queue, FilterMatchOffsets ahead, long limit) {
         if (ahead.scanning || ahead.end() >= limit) {
             return true;
         }
@@ -202,7 +204,7 @@ final class SubscriptionFilters {
      * that lag behind. A connected consumer's filter is not scanned further while it has undelivered matches, unless
      * message groups could be blocked.
      */
-    Optional<QueueMatches> matches(SubscriptionQueue queue, long limit) {
+    Optional<QueueMatches> matches(QueueDeliveryState queue, long limit) {
         ActiveFilters audience = outside.activeFilters(asked.values())
                 .filter(known -> !known.present.isEmpty())
                 .orElse(null);
@@ -227,8 +229,10 @@ final class SubscriptionFilters {
         if (audience.present.stream().anyMatch(MessageFilter::isAll)) {
             return Optional.of(matches);
         }
-        long furthest =
-                matches.present.stream().mapToLong(FilterMatches::end).max().orElse(0);
+        long furthest = matches.present.stream()
+                .mapToLong(FilterMatchOffsets::end)
+                .max()
+                .orElse(0);
         matches.present.stream()
                 .filter(ahead -> ahead.end() < furthest
                         && (queue.groups.isPresent() || ahead.next().isEmpty()))
@@ -237,7 +241,7 @@ final class SubscriptionFilters {
         return Optional.of(matches);
     }
 
-    private static void keep(Map<MessageFilter, FilterMatches> known, Set<MessageFilter> filters) {
+    private static void keep(Map<MessageFilter, FilterMatchOffsets> known, Set<MessageFilter> filters) {
         known.values().removeIf(ahead -> {
             boolean over = !filters.contains(ahead.filter);
             if (over) {

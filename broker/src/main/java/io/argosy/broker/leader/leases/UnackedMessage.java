@@ -17,7 +17,7 @@ final class UnackedMessage {
         TO_LETTERS
     }
 
-    final SubscriptionQueue queue;
+    final QueueDeliveryState queue;
     final long offset;
     Lease lease;
     State state = State.OUT;
@@ -25,7 +25,7 @@ final class UnackedMessage {
      * The outcome of the last delivery attempt. It is not replicated, so after a leader change a nack is recognized
      * only if the lease has a failure reason.
      */
-    AttemptFailure outcome;
+    DeliveryFailureKind outcome;
 
     /** Whether a connection ended or the leader changed since the delivery, so that an expiry is not the fault of the message. */
     boolean maybeLost;
@@ -39,10 +39,10 @@ final class UnackedMessage {
     /** The number of failed attempts that did not count towards the maximum. */
     int excused;
 
-    UnackedMessage(SubscriptionQueue queue, long offset, Lease lease) {
+    UnackedMessage(QueueDeliveryState queue, long offset, Lease lease) {
         this.queue = queue;
         this.offset = offset;
         this.lease = lease;
-        this.outcome = lease.failure().isEmpty() ? AttemptFailure.TIME_OVER : AttemptFailure.REFUSED;
+        this.outcome = lease.failure().isEmpty() ? DeliveryFailureKind.TIME_OVER : DeliveryFailureKind.REFUSED;
     }
 }

@@ -18,8 +18,8 @@
  * any          (none)       the message is acknowledged, dead-lettered, skipped or deleted by retention
  * </pre>
  *
- * <p>Each attempt without an acknowledgement has an {@link AttemptFailure}, which determines whether it counts towards the maximum
- * number of attempts. While all messages of a consumer group fail, {@link FailureBackoff} counts no attempt and limits
+ * <p>Each attempt without an acknowledgement has an {@link DeliveryFailureKind}, which determines whether it counts towards the maximum
+ * number of attempts. While all messages of a consumer group fail, {@link FailingConsumerBackoff} counts no attempt and limits
  * deliveries to occasional trials.
  *
  * <p>The same state exists twice. {@link io.argosy.broker.state.group.ConsumerGroupTable} is the applied state, which the

@@ -15,7 +15,7 @@ import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier.AtomicSendResult;
 import io.argosy.broker.state.topic.TopicView;
@@ -98,7 +98,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             if (!request.queueIds().isEmpty() && request.queueIds().size() != count) {
                 return error(ErrorCode.BAD_REQUEST, request.queueIds().size() + " queues for " + count + " messages");
             }
-            MessageScanner scan = new MessageScanner();
+            ProtoMessageValidator scan = new ProtoMessageValidator();
             Set<String> ids = new HashSet<>();
             long bytes = 0;
             for (int i = 0; i < count; i++) {
@@ -183,8 +183,8 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             inputs.claim(request.acknowledged(), context, claim -> {
                 if (claim instanceof AtomicAckClaimer.Claim.Held held) {
                     propose(held.leases(), held.settled());
-                } else if (claim instanceof AtomicAckClaimer.Claim.Rejected refused) {
-                    completion.reject(refused.error());
+                } else if (claim instanceof AtomicAckClaimer.Claim.Rejected rejected) {
+                    completion.reject(rejected.error());
                 } else {
                     completion.notLeader();
                 }

@@ -11,19 +11,19 @@ import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.leader.timer.DelayedMessagePolicy;
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.leader.timer.DelayedMessageAdmission;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishMultiQueue;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.message.CompactBatchExpander;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.MultiQueuePublishOutcome;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.topic.TopicView;
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
 import java.nio.ByteBuffer;
@@ -43,7 +43,7 @@ public record CompactBatchPublisher(
         CommandProposer proposals,
         PublishTopicResolver topics,
         FeatureLevel features,
-        DelayedMessagePolicy delays,
+        DelayedMessageAdmission delays,
         InstantSource clock)
         implements BatchPublisher {
 
@@ -93,7 +93,7 @@ public record CompactBatchPublisher(
             if (found instanceof Outcome.Done<TopicView> open) {
                 // The applier checks whether the message groups belong to the queue.
                 MessageValidator.typeMismatch(false, open.result())
-                        .filter(refusal -> !hasGroups)
+                        .filter(rejection -> !hasGroups)
                         .or(() -> checkDelay(CompactBatch.of(payload)))
                         .ifPresentOrElse(
                                 completion::reject,
@@ -224,7 +224,7 @@ public record CompactBatchPublisher(
         }
         // Test the decompression before the batch is stored, because a corrupt batch would block all consumers of its
         // queue.
-        if (batch.codec() != BodyCodec.NONE) {
+        if (batch.codec() != BodyCompressionCodec.NONE) {
             Optional<BrokerError> unauthorized = authorization.get();
             if (unauthorized.isPresent()) {
                 return unauthorized;
@@ -248,7 +248,7 @@ public record CompactBatchPublisher(
     }
 
     private static Optional<BrokerError> checkAttributes(CompactBatch batch) {
-        MessageScanner scan = new MessageScanner();
+        ProtoMessageValidator scan = new ProtoMessageValidator();
         ByteBuffer bytes = batch.bytes();
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
@@ -270,9 +270,9 @@ public record CompactBatchPublisher(
                         ErrorCode.MESSAGE_CORRUPTED,
                         "message " + cursor.ordinal() + " and its batch do not agree whether it has a message group");
             }
-            Optional<BrokerError> refusal = MessageValidator.checkAttributes(scan);
-            if (refusal.isPresent()) {
-                return refusal;
+            Optional<BrokerError> rejection = MessageValidator.checkAttributes(scan);
+            if (rejection.isPresent()) {
+                return rejection;
             }
         }
         return Optional.empty();
@@ -286,7 +286,7 @@ public record CompactBatchPublisher(
                 .mapToLong(batch::dueMillis)
                 .max()
                 .orElseThrow();
-        return delays.problem(EnqueueCondition.ofCode(last), clock.millis());
+        return delays.problem(PendingReleaseCondition.ofCode(last), clock.millis());
     }
 
     private void propose(
@@ -300,7 +300,7 @@ public record CompactBatchPublisher(
         CompactBatch batch = CompactBatch.of(payload);
         proposals.propose(
                 batch.isPending()
-                        ? new StorePendingCompact(
+                        ? new StorePendingBatch(
                                         batch.timestampMillis(),
                                         caller.identity().user(),
                                         caller.ownName(topic.name()),

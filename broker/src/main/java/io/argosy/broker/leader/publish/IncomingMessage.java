@@ -1,11 +1,11 @@
 package io.argosy.broker.leader.publish;
 
-import static io.argosy.broker.state.message.MessageScanner.TYPE_TRANSACTION;
+import static io.argosy.broker.state.message.ProtoMessageValidator.TYPE_TRANSACTION;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Publisher.MessageResult;
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -32,7 +32,7 @@ final class IncomingMessage {
     int queueId;
 
     /** The delivery condition of a delayed or half message; empty for immediate delivery. */
-    Optional<EnqueueCondition> until;
+    Optional<PendingReleaseCondition> until;
 
     /** The reason why the message was rejected; empty if it is accepted. */
     Optional<BrokerError> error;
@@ -54,7 +54,7 @@ final class IncomingMessage {
      *
      * @param remoting whether a remoting client sent the message
      */
-    IncomingMessage(MessageScanner scan, int number, String topicName, boolean remoting) {
+    IncomingMessage(ProtoMessageValidator scan, int number, String topicName, boolean remoting) {
         this.number = number;
         this.topicName = topicName;
         bytes = scan.bytes();
@@ -69,12 +69,14 @@ final class IncomingMessage {
         error = MessageValidator.validate(scan, remoting);
     }
 
-    private static Optional<EnqueueCondition> until(MessageScanner scan) {
+    private static Optional<PendingReleaseCondition> until(ProtoMessageValidator scan) {
         if (scan.hasDeliveryTimestamp()) {
-            return Optional.of(new EnqueueCondition.Time(
+            return Optional.of(new PendingReleaseCondition.Time(
                     SystemPropertyReader.deliveryMillisOf(scan.bytes(), scan.messagePosition(), scan.messageLength())));
         }
-        return scan.messageType() == TYPE_TRANSACTION ? Optional.of(new EnqueueCondition.Commit()) : Optional.empty();
+        return scan.messageType() == TYPE_TRANSACTION
+                ? Optional.of(new PendingReleaseCondition.Commit())
+                : Optional.empty();
     }
 
     boolean isRejected() {

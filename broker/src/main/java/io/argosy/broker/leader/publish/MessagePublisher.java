@@ -14,12 +14,12 @@ import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.SendBatcher.LaneKey;
 import io.argosy.broker.leader.publish.SendBatcher.Producer;
 import io.argosy.broker.leader.publish.SendBatcher.RequestPart;
-import io.argosy.broker.leader.remoting.TopicNumbers;
-import io.argosy.broker.leader.timer.DelayedMessagePolicy;
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.broker.leader.timer.DelayedMessageAdmission;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.TopicType;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.topic.TopicView;
@@ -49,12 +49,15 @@ public final class MessagePublisher implements Publisher {
 
     private final SendBatcher entries;
     private final PublishTopicResolver topics;
-    private final DelayedMessagePolicy delays;
+    private final DelayedMessageAdmission delays;
     private final InstantSource clock;
     private final AtomicInteger roundRobin = new AtomicInteger();
 
     public MessagePublisher(
-            CommandProposer proposals, PublishTopicResolver topics, DelayedMessagePolicy delays, InstantSource clock) {
+            CommandProposer proposals,
+            PublishTopicResolver topics,
+            DelayedMessageAdmission delays,
+            InstantSource clock) {
         this.delays = delays;
         this.entries = new SendBatcher(proposals, clock);
         this.topics = topics;
@@ -99,9 +102,9 @@ public final class MessagePublisher implements Publisher {
         }
 
         void start() {
-            Optional<BrokerError> refusal = readRequest();
-            if (refusal.isPresent()) {
-                completion.reject(refusal.get());
+            Optional<BrokerError> rejection = readRequest();
+            if (rejection.isPresent()) {
+                completion.reject(rejection.get());
             } else if (allRejected()) {
                 respond();
             } else {
@@ -120,7 +123,7 @@ public final class MessagePublisher implements Publisher {
                         "the request has more than " + ClientListenerFactory.MESSAGES_MAX
                                 + " messages; send smaller batches");
             }
-            MessageScanner scan = new MessageScanner();
+            ProtoMessageValidator scan = new ProtoMessageValidator();
             int topicPosition = 0;
             int topicLength = 0;
             for (ByteBuffer message : request.messages()) {
@@ -230,7 +233,7 @@ public final class MessagePublisher implements Publisher {
                     message.queueId = topic.queueOfGroup(message.groupHash);
                     continue;
                 }
-                int wanted = message.queueId == MessageScanner.ABSENT ? 0 : message.queueId;
+                int wanted = message.queueId == ProtoMessageValidator.ABSENT ? 0 : message.queueId;
                 boolean chosen = switch (request.queueSelection()) {
                     case PRODUCER -> true;
                     case PRODUCER_UNLESS_ZERO -> wanted != 0;
@@ -304,7 +307,7 @@ public final class MessagePublisher implements Publisher {
                 if (message.until.isEmpty()) {
                     message.offset = outcome.offset(first + i);
                     if (sender != 0) {
-                        message.topicNumber = TopicNumbers.number(delays.brokerGroup(), topic.topicId());
+                        message.topicNumber = OffsetIdTopicNumbers.number(delays.brokerGroup(), topic.topicId());
                     }
                 } else {
                     waits(message, message.until.get(), topic, outcome.offset(first + i));
@@ -313,10 +316,10 @@ public final class MessagePublisher implements Publisher {
         }
 
         /** Gives a delayed or half message, which has no offset yet, its recall handle or transaction ID. */
-        private void waits(IncomingMessage message, EnqueueCondition until, TopicView topic, long ticket) {
+        private void waits(IncomingMessage message, PendingReleaseCondition until, TopicView topic, long ticket) {
             Optional<String> name = Optional.of(
                     new RecallHandle(delays.brokerGroup(), topic.topicId(), until, ticket, message.id()).encode());
-            if (until instanceof EnqueueCondition.Commit) {
+            if (until instanceof PendingReleaseCondition.Commit) {
                 message.transactionId = name;
             } else {
                 message.recallHandle = name;
@@ -336,10 +339,10 @@ public final class MessagePublisher implements Publisher {
         }
 
         /** Sets the error on each message that has none yet. */
-        private static void reject(List<IncomingMessage> concerned, BrokerError refusal) {
+        private static void reject(List<IncomingMessage> concerned, BrokerError rejection) {
             for (IncomingMessage message : concerned) {
                 if (!message.isRejected()) {
-                    message.error = Optional.of(refusal);
+                    message.error = Optional.of(rejection);
                 }
             }
         }

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.publish;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.MessageAttributeRules;
 import io.argosy.wire.name.RemotingAttributeRules;
@@ -30,14 +30,14 @@ final class MessageValidator {
      *
      * @param remoting whether a remoting client sent the message
      */
-    static Optional<BrokerError> validate(MessageScanner message, boolean remoting) {
+    static Optional<BrokerError> validate(ProtoMessageValidator message, boolean remoting) {
         return body(message)
                 .or(() -> messageId(message))
                 .or(() -> remoting ? checkRemotingAttributes(message) : checkAttributes(message))
                 .or(() -> type(message));
     }
 
-    private static Optional<BrokerError> checkRemotingAttributes(MessageScanner message) {
+    private static Optional<BrokerError> checkRemotingAttributes(ProtoMessageValidator message) {
         // The size includes the separators of the remoting format: two per property and one per key.
         long bytes = attributeBytes(message) + 2L * message.userPropertyCount() + message.keyCount();
         return RemotingAttributeRules.size(message.topic(), bytes)
@@ -48,19 +48,19 @@ final class MessageValidator {
                 .or(() -> messageGroup(message));
     }
 
-    private static long attributeBytes(MessageScanner message) {
+    private static long attributeBytes(ProtoMessageValidator message) {
         return (long) message.userPropertyBytes() + message.tagLength() + message.keyBytes();
     }
 
     /** Returns the first rule that the tag, the keys, the user properties or the message group violate. */
-    static Optional<BrokerError> checkAttributes(MessageScanner message) {
+    static Optional<BrokerError> checkAttributes(ProtoMessageValidator message) {
         return tag(message)
                 .or(() -> keys(message, MessageAttributeRules::key))
                 .or(() -> userProperties(message))
                 .or(() -> messageGroup(message));
     }
 
-    private static Optional<BrokerError> body(MessageScanner message) {
+    private static Optional<BrokerError> body(ProtoMessageValidator message) {
         if (message.bodyLength() == 0) {
             return error(ErrorCode.MESSAGE_BODY_EMPTY, "the body is empty");
         }
@@ -72,7 +72,7 @@ final class MessageValidator {
         return Optional.empty();
     }
 
-    private static Optional<BrokerError> messageId(MessageScanner message) {
+    private static Optional<BrokerError> messageId(ProtoMessageValidator message) {
         if (blank(message.bytes(), message.messageIdPosition(), message.messageIdLength())) {
             return error(ErrorCode.ILLEGAL_MESSAGE_ID, "the message id is blank");
         }
@@ -85,14 +85,14 @@ final class MessageValidator {
         return Optional.empty();
     }
 
-    private static Optional<BrokerError> tag(MessageScanner message) {
+    private static Optional<BrokerError> tag(ProtoMessageValidator message) {
         return message.tagLength() == 0
                 ? Optional.empty()
                 : MessageAttributeRules.tag(message.tag().orElse("")).map(MessageValidator::error);
     }
 
     private static Optional<BrokerError> keys(
-            MessageScanner message, Function<String, Optional<MessageAttributeRules.Violation>> rule) {
+            ProtoMessageValidator message, Function<String, Optional<MessageAttributeRules.Violation>> rule) {
         if (message.keyCount() == 0) {
             return Optional.empty();
         }
@@ -106,13 +106,13 @@ final class MessageValidator {
         return found.stream().findFirst();
     }
 
-    private static Optional<BrokerError> userProperties(MessageScanner message) {
+    private static Optional<BrokerError> userProperties(ProtoMessageValidator message) {
         return MessageAttributeRules.sizes(message.userPropertyCount(), attributeBytes(message))
                 .map(MessageValidator::error)
                 .or(() -> eachUserProperty(message));
     }
 
-    private static Optional<BrokerError> eachUserProperty(MessageScanner message) {
+    private static Optional<BrokerError> eachUserProperty(ProtoMessageValidator message) {
         if (message.userPropertyCount() == 0) {
             return Optional.empty();
         }
@@ -130,7 +130,7 @@ final class MessageValidator {
         return new BrokerError(ErrorCode.valueOf(broken.codeName()), broken.reason());
     }
 
-    private static Optional<BrokerError> messageGroup(MessageScanner message) {
+    private static Optional<BrokerError> messageGroup(ProtoMessageValidator message) {
         Optional<String> group = message.messageGroup();
         if (group.isEmpty() || group.get().isEmpty()) {
             return Optional.empty();
@@ -146,21 +146,21 @@ final class MessageValidator {
         return Optional.empty();
     }
 
-    private static Optional<BrokerError> type(MessageScanner message) {
+    private static Optional<BrokerError> type(ProtoMessageValidator message) {
         int declared = message.messageType();
         int derived = message.derivedType();
-        if (declared == MessageScanner.TYPE_TRANSACTION && derived == MessageScanner.TYPE_NORMAL) {
-            derived = MessageScanner.TYPE_TRANSACTION;
+        if (declared == ProtoMessageValidator.TYPE_TRANSACTION && derived == ProtoMessageValidator.TYPE_NORMAL) {
+            derived = ProtoMessageValidator.TYPE_TRANSACTION;
         }
-        if (declared != MessageScanner.TYPE_UNSPECIFIED && declared != derived) {
+        if (declared != ProtoMessageValidator.TYPE_UNSPECIFIED && declared != derived) {
             return error(
                     ErrorCode.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                     "declared as " + name(declared) + ", but its fields make it " + name(derived));
         }
-        if (derived != MessageScanner.TYPE_NORMAL
-                && derived != MessageScanner.TYPE_FIFO
-                && derived != MessageScanner.TYPE_DELAY
-                && derived != MessageScanner.TYPE_TRANSACTION) {
+        if (derived != ProtoMessageValidator.TYPE_NORMAL
+                && derived != ProtoMessageValidator.TYPE_FIFO
+                && derived != ProtoMessageValidator.TYPE_DELAY
+                && derived != ProtoMessageValidator.TYPE_TRANSACTION) {
             return error(ErrorCode.UNSUPPORTED, "messages of type " + name(derived) + " are not supported yet");
         }
         return Optional.empty();
@@ -185,12 +185,12 @@ final class MessageValidator {
 
     private static String name(int type) {
         return switch (type) {
-            case MessageScanner.TYPE_NORMAL -> "NORMAL";
-            case MessageScanner.TYPE_FIFO -> "FIFO";
-            case MessageScanner.TYPE_DELAY -> "DELAY";
-            case MessageScanner.TYPE_TRANSACTION -> "TRANSACTION";
-            case MessageScanner.TYPE_LITE -> "LITE";
-            case MessageScanner.TYPE_PRIORITY -> "PRIORITY";
+            case ProtoMessageValidator.TYPE_NORMAL -> "NORMAL";
+            case ProtoMessageValidator.TYPE_FIFO -> "FIFO";
+            case ProtoMessageValidator.TYPE_DELAY -> "DELAY";
+            case ProtoMessageValidator.TYPE_TRANSACTION -> "TRANSACTION";
+            case ProtoMessageValidator.TYPE_LITE -> "LITE";
+            case ProtoMessageValidator.TYPE_PRIORITY -> "PRIORITY";
             default -> "type " + type;
         };
     }

@@ -9,8 +9,8 @@ import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.ExtendTopicToGroup;
-import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
@@ -46,7 +46,7 @@ public final class PublishTopicResolver {
     private final TopicAccessChecker uses;
     private final AutoCreate autoCreate;
     private final Duration retention;
-    private final RemoteTopicLocator elsewhere;
+    private final TopicAutoCreateGuard elsewhere;
     private final BooleanSupplier maySpread;
     private final WriteGate gate;
     private final RecreatedTopicDetector deleted;
@@ -56,7 +56,7 @@ public final class PublishTopicResolver {
     /**
      * @param retention the retention period of auto-created topics
      * @param elsewhere checks that no other broker group already hosts the topic
-     * @param maySpread whether the feature level allows a {@link ExtendTopicToGroup} command
+     * @param maySpread whether the feature level allows a {@link ExtendTopicToBrokerGroup} command
      */
     public PublishTopicResolver(
             CommandProposer proposer,
@@ -64,7 +64,7 @@ public final class PublishTopicResolver {
             TopicAccessChecker uses,
             AutoCreate autoCreate,
             Duration retention,
-            RemoteTopicLocator elsewhere,
+            TopicAutoCreateGuard elsewhere,
             BooleanSupplier maySpread,
             WriteGate gate,
             InstantSource clock) {
@@ -89,8 +89,8 @@ public final class PublishTopicResolver {
         try {
             var unused = uses.find(caller, Use.WRITE, name);
             return Optional.empty();
-        } catch (BrokerError refusal) {
-            return Optional.of(refusal);
+        } catch (BrokerError rejection) {
+            return Optional.of(rejection);
         }
     }
 
@@ -102,14 +102,14 @@ public final class PublishTopicResolver {
                     ? Optional.empty()
                     : uses.find(caller, Use.WRITE, name)
                             .filter(topic -> open(topic).isDone());
-        } catch (BrokerError refusal) {
+        } catch (BrokerError rejection) {
             return Optional.empty();
         }
     }
 
     /**
      * Finds or auto-creates the topic. Calls the listener once: immediately, on the applier thread, or on a thread of
-     * {@link RemoteTopicLocator}.
+     * {@link TopicAutoCreateGuard}.
      *
      * @param type the type of the topic if it is auto-created
      */
@@ -129,8 +129,8 @@ public final class PublishTopicResolver {
         Optional<TopicView> topic;
         try {
             topic = uses.find(caller, Use.WRITE, name);
-        } catch (BrokerError refusal) {
-            listener.accept(new Outcome.Rejected<>(refusal));
+        } catch (BrokerError rejection) {
+            listener.accept(new Outcome.Rejected<>(rejection));
             return;
         }
         if (topic.isPresent()) {
@@ -176,7 +176,7 @@ public final class PublishTopicResolver {
                 Optional.of(TopicPermission.READ_WRITE),
                 OptionalInt.of(queueCount),
                 OptionalInt.empty());
-        return new ExtendTopicToGroup(clock.millis(), name, settings, readers);
+        return new ExtendTopicToBrokerGroup(clock.millis(), name, settings, readers);
     }
 
     private void create(

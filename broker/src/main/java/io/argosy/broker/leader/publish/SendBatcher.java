@@ -4,10 +4,10 @@ import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.SerialRunner;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.queue.PublishOutcome;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -195,14 +195,16 @@ final class SendBatcher {
             }
             PublishBatch.Builder batch = new PublishBatch.Builder(
                     key.topicId, key.queueId, nowMillis, ClientHash.of(producer.name), count, bytes);
-            List<EnqueueCondition> untils = new ArrayList<>(0);
+            List<PendingReleaseCondition> untils = new ArrayList<>(0);
             for (RequestPart share : shares) {
                 for (IncomingMessage message : share.messages) {
                     batch.add(message.bytes, message.position, message.length, message.tagHash);
                     message.until.ifPresent(untils::add);
                 }
             }
-            return untils.isEmpty() ? batch.build() : new StorePending(nowMillis, untils, batch.build(), producer.user);
+            return untils.isEmpty()
+                    ? batch.build()
+                    : new StorePendingMessages(nowMillis, untils, batch.build(), producer.user);
         }
 
         /** Notifies each send of the outcome. An exception in one listener does not affect the others. */

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An immutable snapshot of the remoting consumers of one consumer group, divided into {@link MemberSet}s (ADR 36). The
+ * An immutable snapshot of the remoting consumers of one consumer group, divided into {@link QueueSharingMembers}s (ADR 36). The
  * members of a set share the queues among themselves, and every set reads all queues.
  *
  * <p>A client computes its queues for all of its topics from the one member list that it gets. Members whose
@@ -31,10 +31,10 @@ final class GroupMembership {
     static final int SUBSCRIPTIONS_MAX = 16;
 
     private final List<RemotingGroupMember> members;
-    private final List<MemberSet> sets;
+    private final List<QueueSharingMembers> sets;
     private final Set<String> topics = new HashSet<>();
     private final Map<String, String> idOfClient = new HashMap<>();
-    private final Map<String, MemberSet> setOfId = new HashMap<>();
+    private final Map<String, QueueSharingMembers> setOfId = new HashMap<>();
 
     GroupMembership(Collection<RemotingGroupMember> connections) {
         members = connections.stream()
@@ -53,7 +53,8 @@ final class GroupMembership {
             }
         }
         sets = divide(subscribers.entrySet().stream()
-                .map(each -> new MemberSet(each.getValue().stream().distinct().toList(), List.of(each.getKey())))
+                .map(each -> new QueueSharingMembers(
+                        each.getValue().stream().distinct().toList(), List.of(each.getKey())))
                 .toList());
         sets.forEach(set -> set.ids().forEach(id -> setOfId.put(id, set)));
     }
@@ -63,16 +64,16 @@ final class GroupMembership {
      *
      * @param parts one member set for each distinct subscription
      */
-    private static List<MemberSet> divide(List<MemberSet> parts) {
+    private static List<QueueSharingMembers> divide(List<QueueSharingMembers> parts) {
         if (parts.size() > SUBSCRIPTIONS_MAX) {
             return List.of(union(parts));
         }
-        List<MemberSet> sets = new ArrayList<>();
-        for (MemberSet part : parts) {
+        List<QueueSharingMembers> sets = new ArrayList<>();
+        for (QueueSharingMembers part : parts) {
             // Sets with a common member are merged too. A member briefly has two subscriptions while its change of
             // subscription reaches all replicas.
             Set<String> ids = Set.copyOf(part.ids());
-            List<MemberSet> linked = new ArrayList<>(sets);
+            List<QueueSharingMembers> linked = new ArrayList<>(sets);
             linked.removeIf(set -> !set.overlaps(part) && set.ids().stream().noneMatch(ids::contains));
             sets.removeAll(linked);
             linked.add(part);
@@ -81,13 +82,13 @@ final class GroupMembership {
         return List.copyOf(sets);
     }
 
-    private static MemberSet union(List<MemberSet> parts) {
+    private static QueueSharingMembers union(List<QueueSharingMembers> parts) {
         List<String> memberIds = parts.stream()
                 .flatMap(part -> part.ids().stream())
                 .distinct()
                 .sorted()
                 .toList();
-        return new MemberSet(
+        return new QueueSharingMembers(
                 memberIds,
                 parts.stream().flatMap(part -> part.subscriptions().stream()).toList());
     }
@@ -97,7 +98,7 @@ final class GroupMembership {
         return members;
     }
 
-    List<MemberSet> sets() {
+    List<QueueSharingMembers> sets() {
         return sets;
     }
 
@@ -117,12 +118,14 @@ final class GroupMembership {
         return Optional.ofNullable(idOfClient.get(client));
     }
 
-    Optional<MemberSet> setOf(String id) {
+    Optional<QueueSharingMembers> setOf(String id) {
         return Optional.ofNullable(setOfId.get(id));
     }
 
     /** Returns the member list for a consumer. An unknown caller, with an empty id, gets the members of all sets. */
     List<String> peersOf(String id) {
-        return id.isEmpty() ? union(sets).ids() : setOf(id).map(MemberSet::ids).orElse(List.of(id));
+        return id.isEmpty()
+                ? union(sets).ids()
+                : setOf(id).map(QueueSharingMembers::ids).orElse(List.of(id));
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.remoting;
 
-import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.state.filter.IllegalFilterException;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v1.FilterSummary;
@@ -46,7 +46,7 @@ final class MemberFilterCombiner {
         if (!differ) {
             return own;
         }
-        FilterSummary summary = FilterSummaries.of(new MessageSelector(own.isOfSql(), own.expression()));
+        FilterSummary summary = FilterSummarizer.of(new RawFilterExpression(own.isOfSql(), own.expression()));
         if (pushFilters(membership, topic, member -> member.id().equals(id)).noneMatch(summary::equals)) {
             // This is not a push consumer's subscribed filter. A pull consumer chooses a filter for each pull, which is
             // not extended.
@@ -83,7 +83,7 @@ final class MemberFilterCombiner {
      * request has supplied the full text yet.
      */
     private Optional<MessageFilter> parse(FilterSummary summary) {
-        if (FilterSummaries.isShortened(summary)) {
+        if (FilterSummarizer.isShortened(summary)) {
             return Optional.ofNullable(parsed.get(summary));
         }
         try {

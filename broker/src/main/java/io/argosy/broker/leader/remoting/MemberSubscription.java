@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.remoting;
 
-import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
 import io.argosy.proto.v1.FilterSummary;
 import java.util.HashMap;
 import java.util.Map;
@@ -26,7 +26,7 @@ record MemberSubscription(Map<String, FilterSummary> filters) {
         for (int i = 0; i < request.topics().size(); i++) {
             filters.put(
                     request.topics().get(i),
-                    i < request.filters().size() ? request.filters().get(i) : FilterSummaries.ALL);
+                    i < request.filters().size() ? request.filters().get(i) : FilterSummarizer.ALL);
         }
         return new MemberSubscription(filters);
     }

@@ -2,10 +2,10 @@ package io.argosy.broker.leader.remoting;
 
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.ConsumerLocks;
-import io.argosy.broker.api.ConsumerLocks.LockRequest;
+import io.argosy.broker.api.QueueLockApi;
+import io.argosy.broker.api.QueueLockApi.LockRequest;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.state.topic.TopicView;
@@ -25,10 +25,10 @@ import java.util.function.Predicate;
 /**
  * The leader's queue locks. An orderly remoting consumer reads a queue only while it holds its lock, and renews the
  * lock every 20 s. A new leader starts without locks, which is safe as long as the members of the group are unchanged,
- * because each member requests only its own queues. Each {@link MemberSet} has its own lock on a queue, because the
+ * because each member requests only its own queues. Each {@link QueueSharingMembers} has its own lock on a queue, because the
  * sets read different messages. The state is confined to the timer thread.
  */
-public final class QueueLockTable implements ConsumerLocks {
+public final class QueueLockTable implements QueueLockApi {
 
     /** How long a lock lasts without renewal; the same as in RocketMQ. */
     static final Duration LOCK_DURATION = Duration.ofSeconds(60);
@@ -47,7 +47,7 @@ public final class QueueLockTable implements ConsumerLocks {
     private record Key(String group, QueueName queue) {}
 
     /** @param set the owner's member set; empty if the leader does not know the member */
-    private record Owner(String member, Optional<MemberSet> set, long untilNanos, ByteBudget share) {
+    private record Owner(String member, Optional<QueueSharingMembers> set, long untilNanos, ByteBudget share) {
 
         int slots() {
             return 1 + member.length() / SLOT_CHARS;
@@ -60,7 +60,7 @@ public final class QueueLockTable implements ConsumerLocks {
     }
 
     private final TopicAccessChecker uses;
-    private final Leadership leadership;
+    private final LeadershipView leadership;
     private final MonotonicScheduler timers;
     private final RemotingGroupRegistry groups;
     private final Map<Key, List<Owner>> owners = new HashMap<>();
@@ -69,7 +69,10 @@ public final class QueueLockTable implements ConsumerLocks {
     private long sweptNanos;
 
     public QueueLockTable(
-            TopicAccessChecker uses, Leadership leadership, MonotonicScheduler timers, RemotingGroupRegistry groups) {
+            TopicAccessChecker uses,
+            LeadershipView leadership,
+            MonotonicScheduler timers,
+            RemotingGroupRegistry groups) {
         this.groups = groups;
         this.uses = uses;
         this.leadership = leadership;
@@ -109,7 +112,7 @@ public final class QueueLockTable implements ConsumerLocks {
             LockRequest request,
             Set<Integer> there,
             Completion<List<Integer>> completion) {
-        Leadership.View view = leadership.view();
+        LeadershipView.View view = leadership.view();
         if (!view.self()) {
             completion.notLeader();
             return;

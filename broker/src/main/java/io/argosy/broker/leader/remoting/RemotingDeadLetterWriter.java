@@ -3,8 +3,8 @@ package io.argosy.broker.leader.remoting;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.DeadLetterCopies;
-import io.argosy.broker.api.DeadLetterCopies.CopyRequest;
+import io.argosy.broker.api.DeadLetterWriteApi;
+import io.argosy.broker.api.DeadLetterWriteApi.CopyRequest;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.leader.core.CommandProposer;
@@ -39,7 +39,7 @@ public record RemotingDeadLetterWriter(
         WriteGate gate,
         Duration retention,
         InstantSource clock)
-        implements DeadLetterCopies {
+        implements DeadLetterWriteApi {
 
     @Override
     public void copy(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {

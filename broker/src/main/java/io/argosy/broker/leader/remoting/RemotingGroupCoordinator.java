@@ -4,10 +4,10 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.api.GroupMembers;
-import io.argosy.broker.api.GroupMembers.WatchRequest;
-import io.argosy.broker.api.GroupMembers.WatchResult;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.api.GroupMembershipApi;
+import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
+import io.argosy.broker.api.GroupMembershipApi.WatchResult;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.proto.v1.SoughtPlaces;
@@ -24,11 +24,11 @@ import java.util.TreeSet;
 
 /**
  * Tracks the members of remoting consumer groups on the leader. Each consumer computes its queues from the member list
- * of its {@link MemberSet}, so all members of a set must see the same list. A member is alive while it has a pending
+ * of its {@link QueueSharingMembers}, so all members of a set must see the same list. A member is alive while it has a pending
  * watch (a long poll for membership changes), and for {@link #IDLE_TIMEOUT} afterwards. Any thread may call the public
  * methods; all other code runs on the timer thread.
  */
-public final class RemotingGroupCoordinator implements GroupMembers {
+public final class RemotingGroupCoordinator implements GroupMembershipApi {
 
     /** How long a member stays in its group after its last long poll for membership changes has ended. */
     static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
@@ -56,7 +56,7 @@ public final class RemotingGroupCoordinator implements GroupMembers {
     private static final long ANSWER_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
 
     private final TopicAccessChecker uses;
-    private final Leadership leadership;
+    private final LeadershipView leadership;
     private final MonotonicScheduler timers;
 
     private final Map<String, Group> groups = new HashMap<>();
@@ -68,12 +68,12 @@ public final class RemotingGroupCoordinator implements GroupMembers {
     private long term;
     private long settledNanos;
 
-    public RemotingGroupCoordinator(TopicAccessChecker uses, Leadership leadership, MonotonicScheduler timers) {
+    public RemotingGroupCoordinator(TopicAccessChecker uses, LeadershipView leadership, MonotonicScheduler timers) {
         this(uses, leadership, timers, WAITING_MAX);
     }
 
     RemotingGroupCoordinator(
-            TopicAccessChecker uses, Leadership leadership, MonotonicScheduler timers, int waitingMax) {
+            TopicAccessChecker uses, LeadershipView leadership, MonotonicScheduler timers, int waitingMax) {
         this.waitingSlots = new ByteBudget(waitingMax, 0);
         this.uses = uses;
         this.leadership = leadership;
@@ -177,7 +177,7 @@ public final class RemotingGroupCoordinator implements GroupMembers {
     }
 
     private void followLeadership() {
-        Leadership.View view = leadership.view();
+        LeadershipView.View view = leadership.view();
         if (view.self() == leading && (!leading || view.term() == term)) {
             return;
         }

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.remoting;
 
-import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
 import io.argosy.proto.v1.ConsumerMode;
 
 /**

@@ -3,7 +3,7 @@ package io.argosy.broker.leader.remoting;
 import static io.argosy.server.remoting.RemotingProperties.RETRY_TOPIC;
 
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.consume.RemotingConsumerCoordinator;
+import io.argosy.broker.leader.consume.RemotingPullCoordinator;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.log.EditableMessage;
 import io.argosy.broker.state.filter.MessageFilter;
@@ -31,25 +31,25 @@ import java.util.stream.Stream;
  * {@link RemotingGroupCoordinator} updates. A group's state is in the leader's memory. It is dropped when the last
  * member has left and the remembered commits have expired.
  *
- * <p>Members with non-overlapping subscriptions form separate {@link MemberSet}s, each of which reads a queue at its
+ * <p>Members with non-overlapping subscriptions form separate {@link QueueSharingMembers}s, each of which reads a queue at its
  * own pace. The group stores only one offset per queue. That offset is the lowest that any set has committed, so a set
  * that restarts skips nothing.
  */
-public final class RemotingGroupRegistry implements RemotingConsumerCoordinator {
+public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
     /**
-     * How long the last commit of one {@link MemberSet} keeps the group's stored offset from advancing past it. Running
+     * How long the last commit of one {@link QueueSharingMembers} keeps the group's stored offset from advancing past it. Running
      * clients commit every 5 seconds.
      */
     static final Duration COMMIT_RETENTION = Duration.ofMinutes(10);
 
-    private record Commit(MemberSet set, long offset, long atNanos) {}
+    private record Commit(QueueSharingMembers set, long offset, long atNanos) {}
 
     private static final class Group {
         volatile GroupMembership membership = GroupMembership.EMPTY;
 
         /**
-         * The last commit of each {@link MemberSet} by queue, newest first. Only queues that several sets have read are
+         * The last commit of each {@link QueueSharingMembers} by queue, newest first. Only queues that several sets have read are
          * included.
          */
         final Map<GroupQueueKey, List<Commit>> commits = new ConcurrentHashMap<>();
@@ -61,7 +61,7 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
         /** Removes a group without members. Used on the thread of the timers. */
         MonotonicScheduler.Handle expiry = () -> {};
 
-        Optional<MemberSet> setOf(CallContext caller) {
+        Optional<QueueSharingMembers> setOf(CallContext caller) {
             GroupMembership now = membership;
             return now.idOf(caller.client()).flatMap(now::setOf);
         }
@@ -136,7 +136,7 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
 
     /** Returns the misconfigurations among the group's remoting consumers. */
     public List<MemberConflict> conflicts(String name) {
-        return MemberConflictDetector.of(membership(name));
+        return GroupMisconfigDetector.of(membership(name));
     }
 
     /** Returns the settings of one consumer of the group; empty if it has no remoting consumer. */
@@ -205,7 +205,7 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
         if (group == null) {
             return OptionalLong.empty();
         }
-        Optional<MemberSet> own = group.setOf(caller);
+        Optional<QueueSharingMembers> own = group.setOf(caller);
         return retained(group.commits.getOrDefault(queue, List.of()))
                 .filter(commit -> own.filter(commit.set::overlaps).isPresent())
                 .mapToLong(Commit::offset)
@@ -225,7 +225,7 @@ public final class RemotingGroupRegistry implements RemotingConsumerCoordinator 
     @Override
     public boolean isRetryOfOthers(CallContext caller, String name, StoredMessage stored) {
         GroupMembership membership = membership(name);
-        Optional<MemberSet> own = membership.idOf(caller.client()).flatMap(membership::setOf);
+        Optional<QueueSharingMembers> own = membership.idOf(caller.client()).flatMap(membership::setOf);
         if (!membership.isDivided() || own.isEmpty()) {
             return false;
         }

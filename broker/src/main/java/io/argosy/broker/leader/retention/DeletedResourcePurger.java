@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.retention;
 
-import static io.argosy.broker.state.command.ResolveDeletion.purgeGroup;
-import static io.argosy.broker.state.command.ResolveDeletion.purgeTopic;
+import static io.argosy.broker.state.command.RestoreOrPurgeDeleted.purgeGroup;
+import static io.argosy.broker.state.command.RestoreOrPurgeDeleted.purgeTopic;
 
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.ReplicatedState;

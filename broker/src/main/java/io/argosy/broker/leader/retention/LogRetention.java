@@ -80,15 +80,15 @@ public final class LogRetention implements WriteGate {
     private final QueueIndex queues;
     private final TopicTable topics;
     private final TrimBlockerFinder holds;
-    private final UnackedMessageFinder attempted;
+    private final UnackedTrimLossFinder attempted;
     private final PreTrimHook lastChance;
-    private final PendingMessageMover keeping;
+    private final PreTrimPendingCopier keeping;
     private final UnreadDeletionMonitor deletedUnread;
     private final RetentionConfig config;
     private final InstantSource clock;
 
     private volatile Optional<String> closed = Optional.empty();
-    private volatile List<FullTopic> full = List.of();
+    private volatile List<WriteBlockedTopic> full = List.of();
     private volatile boolean proposing;
     /**
      * Whether the last trim stopped early at delayed or half messages that were not copied to the state store yet. If
@@ -125,7 +125,7 @@ public final class LogRetention implements WriteGate {
             Predicate<String> expired,
             UnreadDeletionMonitor deletedUnread,
             PreTrimHook lastChance,
-            PendingMessageMover keeping,
+            PreTrimPendingCopier keeping,
             RetentionConfig config,
             InstantSource clock) {
         this.raft = raft;
@@ -135,7 +135,7 @@ public final class LogRetention implements WriteGate {
         this.queues = state.queues();
         this.topics = state.topics();
         this.holds = new TrimBlockerFinder(state.progress(), queues, refusing, expired);
-        this.attempted = new UnackedMessageFinder(state.progress(), queues);
+        this.attempted = new UnackedTrimLossFinder(state.progress(), queues);
         this.lastChance = lastChance;
         this.keeping = keeping;
         this.deletedUnread = deletedUnread;
@@ -153,17 +153,17 @@ public final class LogRetention implements WriteGate {
 
     @Override
     public Optional<String> closed(TopicView topic) {
-        List<FullTopic> now = full;
+        List<WriteBlockedTopic> now = full;
         return now.isEmpty()
                 ? Optional.empty()
                 : now.stream()
                         .filter(each -> each.topic().topicId() == topic.topicId())
-                        .map(FullTopic::reason)
+                        .map(WriteBlockedTopic::reason)
                         .findFirst();
     }
 
     /** Returns the topics that currently reject new messages. Only the leader knows them. Callable from any thread. */
-    public List<FullTopic> fullTopics() {
+    public List<WriteBlockedTopic> fullTopics() {
         return full;
     }
 
@@ -320,15 +320,15 @@ public final class LogRetention implements WriteGate {
 
     /** Lowers the trim index to protect the unread messages that topics retain, and marks those topics as full. */
     private long withoutUnread(long upToIndex) {
-        List<FullTopic> inTheWay = holds.upTo(upToIndex);
+        List<WriteBlockedTopic> inTheWay = holds.upTo(upToIndex);
         full(inTheWay);
         return inTheWay.isEmpty()
                 ? upToIndex
                 : Math.min(upToIndex, inTheWay.get(0).logIndex() - 1);
     }
 
-    private void full(List<FullTopic> now) {
-        List<FullTopic> before = full;
+    private void full(List<WriteBlockedTopic> now) {
+        List<WriteBlockedTopic> before = full;
         full = now;
         now.stream().filter(topic -> !isAmong(before, topic)).forEach(topic -> log.warn("{}", topic.reason()));
         before.stream()
@@ -338,7 +338,7 @@ public final class LogRetention implements WriteGate {
                         topic.topic().name()));
     }
 
-    private static boolean isAmong(List<FullTopic> topics, FullTopic topic) {
+    private static boolean isAmong(List<WriteBlockedTopic> topics, WriteBlockedTopic topic) {
         return topics.stream()
                 .anyMatch(each -> each.topic().topicId() == topic.topic().topicId());
     }

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.group.ConsumerGroupViews;
 import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.ArrayList;
@@ -23,12 +23,13 @@ import java.util.function.Supplier;
 record TrimBlockerFinder(
         ConsumerGroupViews groups, QueueIndex queues, Supplier<List<TopicView>> keeping, Predicate<String> expired) {
 
-    private static final Comparator<FullTopic> OLDEST_FIRST = Comparator.comparingLong(FullTopic::logIndex);
+    private static final Comparator<WriteBlockedTopic> OLDEST_FIRST =
+            Comparator.comparingLong(WriteBlockedTopic::logIndex);
 
     /**
      * Returns the topics that retain an entry at or below the index, oldest entry first. May block on the state store.
      */
-    List<FullTopic> upTo(long logIndex) {
+    List<WriteBlockedTopic> upTo(long logIndex) {
         return keeping.get().stream()
                 .flatMap(topic -> hold(topic).stream())
                 .filter(hold -> hold.logIndex() <= logIndex)
@@ -36,7 +37,7 @@ record TrimBlockerFinder(
                 .toList();
     }
 
-    private Optional<FullTopic> hold(TopicView topic) {
+    private Optional<WriteBlockedTopic> hold(TopicView topic) {
         Map<String, Map<Integer, Long>> offsets = new HashMap<>();
         for (FirstUnreadOffset unread : groups.unread(topic.topicId())) {
             if (!expired.test(unread.group())) {
@@ -44,14 +45,14 @@ record TrimBlockerFinder(
                         .put(unread.queueId(), unread.offset());
             }
         }
-        List<FullTopic> holds = new ArrayList<>();
+        List<WriteBlockedTopic> holds = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             Optional<FirstUnreadOffset> slowest = slowest(offsets, queueId);
             if (slowest.isPresent()) {
                 // Messages past the topic's retention count as deleted and do not block the trim.
-                for (MessageRun run :
+                for (ConsecutiveMessageRange run :
                         queues.locate(topic.topicId(), queueId, slowest.get().offset(), 1)) {
-                    holds.add(new FullTopic(topic, slowest.get().group(), run.logIndex()));
+                    holds.add(new WriteBlockedTopic(topic, slowest.get().group(), run.logIndex()));
                 }
             }
         }

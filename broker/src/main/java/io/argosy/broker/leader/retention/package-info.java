@@ -3,10 +3,10 @@
  * index. Each replica then deletes the segments below both the committed trim index and its own flushed state.
  *
  * <p>By default, unread messages are deleted too. {@link UnreadDeletionMonitor} reports these losses, {@link PreTrimHook} first
- * saves messages that consumers failed to process, and {@link PendingMessageMover} saves delayed and half messages.
+ * saves messages that consumers failed to process, and {@link PreTrimPendingCopier} saves delayed and half messages.
  *
  * <p>A topic can instead retain unread messages until its retention period ends. A trim by size then stops at those
- * messages, and the topic rejects sends while they block the trim ({@link FullTopic}). All topics share one log, so
+ * messages, and the topic rejects sends while they block the trim ({@link WriteBlockedTopic}). All topics share one log, so
  * later messages of other topics cannot be deleted either. Once the log is full, sends to all topics are rejected until
  * the slow consumer group catches up or the retention period ends.
  */

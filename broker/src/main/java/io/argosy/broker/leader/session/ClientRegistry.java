@@ -1,11 +1,11 @@
 package io.argosy.broker.leader.session;
 
-import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.session.ClientDescription.DepartureKind;
 import io.argosy.broker.leader.session.ClientDescription.TruncatedTopicList;
-import io.argosy.broker.leader.session.TopicListPool.SharedFilter;
-import io.argosy.broker.leader.session.TopicListPool.TopicList;
+import io.argosy.broker.leader.session.TopicListInterner.SharedFilter;
+import io.argosy.broker.leader.session.TopicListInterner.TopicList;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientSighting;
@@ -88,7 +88,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private final LongSupplier nanoClock;
     private final int self;
-    private final TopicListPool lists;
+    private final TopicListInterner lists;
     private final DepartedClients departures = new DepartedClients();
     /** The clients by {@link ClientKey}. */
     private final ConcurrentHashMap<String, TrackedClient> clients = new ConcurrentHashMap<>();
@@ -119,7 +119,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     public ClientRegistry(int self, LongSupplier nanoClock, LeaderMemoryBudget.Account memory) {
         this.self = self;
         this.nanoClock = nanoClock;
-        this.lists = new TopicListPool(memory);
+        this.lists = new TopicListInterner(memory);
         this.ledSinceNanos = nanoClock.getAsLong();
         this.graceEndNanos = ledSinceNanos + GRACE.toNanos();
         this.reportedNanos = nanoClock.getAsLong();
@@ -321,8 +321,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     public void subscribed(String clientId, List<TopicSubscription> subscriptions) {
         TrackedClient client = clients.get(clientId);
         if (client != null) {
-            Map<String, MessageSelector> wanted = new HashMap<>();
-            subscriptions.forEach(each -> wanted.put(each.topic(), new MessageSelector(each.sql(), each.expression())));
+            Map<String, RawFilterExpression> wanted = new HashMap<>();
+            subscriptions.forEach(
+                    each -> wanted.put(each.topic(), new RawFilterExpression(each.sql(), each.expression())));
             setTopics(client, lists.acquire(ClientKey.user(clientId), wanted), true);
         }
     }
@@ -363,8 +364,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     public void publishes(String clientId, List<String> topics) {
         TrackedClient client = clients.get(clientId);
         if (client != null) {
-            Map<String, MessageSelector> written = new HashMap<>();
-            topics.forEach(topic -> written.put(topic, MessageSelector.ALL));
+            Map<String, RawFilterExpression> written = new HashMap<>();
+            topics.forEach(topic -> written.put(topic, RawFilterExpression.ALL));
             setTopics(
                     client,
                     written.isEmpty() ? Optional.empty() : lists.acquire(ClientKey.user(clientId), written),
@@ -622,13 +623,13 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                         .flatMap(list -> list.filters().entrySet().stream())
                         .filter(topic -> topic.getValue().filter().isEmpty())
                         .sorted(Map.Entry.comparingByKey())
-                        .map(topic -> refused(clientId, topic.getKey(), topic.getValue())))
+                        .map(topic -> rejected(clientId, topic.getKey(), topic.getValue())))
                 .limit(INVALID_MAX)
                 .toList();
     }
 
-    private static InvalidFilter refused(String clientId, String topic, SharedFilter filter) {
-        MessageSelector expression = filter.expression();
+    private static InvalidFilter rejected(String clientId, String topic, SharedFilter filter) {
+        RawFilterExpression expression = filter.expression();
         return new InvalidFilter(
                 ClientKey.clientId(clientId), topic, expression.sql(), expression.text(), filter.problem());
     }
@@ -842,9 +843,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         if (!sighting.getSubscriptionsKnown()) {
             return Optional.empty();
         }
-        Map<String, MessageSelector> wanted = new HashMap<>();
+        Map<String, RawFilterExpression> wanted = new HashMap<>();
         for (TopicFilter each : sighting.getSubscriptionsList()) {
-            wanted.put(each.getTopic(), new MessageSelector(each.getSql(), each.getExpression()));
+            wanted.put(each.getTopic(), new RawFilterExpression(each.getSql(), each.getExpression()));
         }
         return lists.acquire(user, wanted);
     }

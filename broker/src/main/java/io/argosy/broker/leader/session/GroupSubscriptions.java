@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.session;
 
-import io.argosy.broker.leader.session.TopicListPool.TopicList;
+import io.argosy.broker.leader.session.TopicListInterner.TopicList;
 import java.util.HashSet;
 import java.util.Set;
 

@@ -5,8 +5,8 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
-import io.argosy.broker.api.QueueAssignments;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.api.QueueAssignmentApi;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.core.TopicAccessChecker.Use;
@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
  * <p>A new leader waits for the members of earlier leaders to report. It need not wait for a topic or consumer group
  * that was created in its own term, because a group is committed to the log before it is assigned queues.
  */
-public final class QueueAssignmentCoordinator implements QueueAssignments {
+public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
 
     /** Maximum number of members per consumer group and topic. Most additional members would get no queue. */
     static final int READERS_MAX = 1_000;
@@ -68,7 +68,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignments {
     private final TopicCatalog topics;
     private final ConsumerGroupAccess groups;
     private final TopicAccessChecker uses;
-    private final Leadership leadership;
+    private final LeadershipView leadership;
     private final MonotonicScheduler timers;
     private final int readersOfAllMax;
 
@@ -84,7 +84,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignments {
             TopicCatalog topics,
             ConsumerGroupAccess groups,
             TopicAccessChecker uses,
-            Leadership leadership,
+            LeadershipView leadership,
             MonotonicScheduler timers) {
         this(topics, groups, uses, leadership, timers, READERS_OF_ALL_MAX);
     }
@@ -93,7 +93,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignments {
             TopicCatalog topics,
             ConsumerGroupAccess groups,
             TopicAccessChecker uses,
-            Leadership leadership,
+            LeadershipView leadership,
             MonotonicScheduler timers,
             int readersOfAllMax) {
         this.readersOfAllMax = readersOfAllMax;
@@ -221,7 +221,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignments {
     }
 
     private void followLeadership() {
-        Leadership.View view = leadership.view();
+        LeadershipView.View view = leadership.view();
         if (view.self() == leading && (!leading || view.term() == term)) {
             return;
         }

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.share;
 
-import io.argosy.broker.api.QueueAssignments.Strategy;
+import io.argosy.broker.api.QueueAssignmentApi.Strategy;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;

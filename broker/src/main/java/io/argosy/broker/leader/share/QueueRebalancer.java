@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.share;
 
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.QueueAssignments.Strategy;
+import io.argosy.broker.api.QueueAssignmentApi.Strategy;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import java.time.Duration;
 import java.util.BitSet;

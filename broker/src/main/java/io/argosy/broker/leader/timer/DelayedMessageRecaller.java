@@ -3,7 +3,7 @@ package io.argosy.broker.leader.timer;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.DelayedMessages;
+import io.argosy.broker.api.DelayedRecallApi;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.CommandProposer;
@@ -17,8 +17,8 @@ import java.time.InstantSource;
  * wins.
  */
 public record DelayedMessageRecaller(
-        CommandProposer proposals, TopicAccessChecker uses, DelayedMessagePolicy delays, InstantSource clock)
-        implements DelayedMessages {
+        CommandProposer proposals, TopicAccessChecker uses, DelayedMessageAdmission delays, InstantSource clock)
+        implements DelayedRecallApi {
 
     @Override
     public void recall(Caller caller, String recallHandle, Completion<String> completion) {

@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.timer;
 
 import io.argosy.broker.leader.core.CommandProposer;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.ExpirePendingOutcomes;
@@ -54,7 +54,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             Comparator.comparingLong(DueTicket::millis).thenComparingLong(DueTicket::ticket);
 
     private final CommandProposer proposals;
-    private final Leadership leadership;
+    private final LeadershipView leadership;
     private final PendingMessageTable waiting;
     private final PendingMessageReader bodies;
     private final FeatureLevel features;
@@ -85,7 +85,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      */
     public DelayedMessageScheduler(
             CommandProposer proposals,
-            Leadership leadership,
+            LeadershipView leadership,
             PendingMessageTable waiting,
             PendingMessageReader bodies,
             FeatureLevel features,
@@ -214,7 +214,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private Optional<DueTicket> release(List<DueTicket> due, long freeBytes, long nowMillis) {
         PendingEnqueueBatcher releases = new PendingEnqueueBatcher(nowMillis, this::propose);
         List<DueTicket> over = new ArrayList<>();
-        PendingBodyReadPass reads = new PendingBodyReadPass(bodies);
+        PendingMessageBodyReader reads = new PendingMessageBodyReader(bodies);
         Optional<DueTicket> left = Optional.empty();
         LongFunction<Optional<PendingMessage>> finder = waiting.cachingFinder();
         long takenBytes = 0;

@@ -3,9 +3,9 @@ package io.argosy.broker.leader.timer;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Caller;
 import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.EndTransactionApi;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.RecallHandle;
-import io.argosy.broker.api.Transactions;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.timer.TransactionResolver.EndResult;
 import java.util.Arrays;
@@ -22,7 +22,7 @@ import java.util.function.ObjIntConsumer;
  * {@link TransactionResolver} and collects the outcomes. If a half message is unreadable, only its own commit fails,
  * because the problem may last long. The whole request fails only if it contains nothing else.
  */
-public record EndTransactionProcessor(TransactionResolver ends, TopicAccessChecker uses) implements Transactions {
+public record EndTransactionProcessor(TransactionResolver ends, TopicAccessChecker uses) implements EndTransactionApi {
 
     private static final int ENDS_MAX = 10_000;
 

@@ -12,7 +12,7 @@ final class TransactionCheckImmunity {
 
     static final String PROPERTY = "CHECK_IMMUNITY_TIME_IN_SECONDS";
 
-    private static final long SECONDS_MAX = DelayedMessagePolicy.MAX.toSeconds();
+    private static final long SECONDS_MAX = DelayedMessageAdmission.MAX.toSeconds();
 
     private TransactionCheckImmunity() {}
 

@@ -1,15 +1,15 @@
 package io.argosy.broker.leader.timer;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.api.EndTransactionApi.StatusCheckEncoder;
 import io.argosy.broker.api.RecallHandle;
-import io.argosy.broker.api.Transactions.StatusCheckEncoder;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.leader.session.TransactionCheckSource;
 import io.argosy.broker.log.EditableMessage;
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.broker.state.message.DeliveryMetadata;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageReader;
@@ -71,10 +71,10 @@ public final class TransactionCheckScheduler
     private static final int RESPONSE_CHECKS_MAX = 1000;
 
     private final String brokerGroup;
-    private final Leadership leadership;
+    private final LeadershipView leadership;
     private final PendingMessageReader bodies;
     private final TopicCatalog topics;
-    private final DeliveryEncoder encoder;
+    private final DeliveredMessageEncoder encoder;
     private final StatusCheckEncoder checkEncoder;
     private final InstantSource clock;
     private final ScheduledTaskThread timer;
@@ -84,11 +84,11 @@ public final class TransactionCheckScheduler
     /** @param memory the budget for tracking open transactions */
     public TransactionCheckScheduler(
             String brokerGroup,
-            Leadership leadership,
+            LeadershipView leadership,
             PendingMessageTable waiting,
             PendingMessageReader bodies,
             TopicCatalog topics,
-            DeliveryEncoder encoder,
+            DeliveredMessageEncoder encoder,
             StatusCheckEncoder checkEncoder,
             LeaderMemoryBudget.Account memory,
             InstantSource clock,
@@ -191,7 +191,7 @@ public final class TransactionCheckScheduler
                         .ifPresent(topic -> users.put(topic.topicId(), Set.copyOf(producers.getUsersList()))));
         long[] bytes = {0};
         int[] left = {0};
-        PendingBodyReadPass reads = new PendingBodyReadPass(bodies);
+        PendingMessageBodyReader reads = new PendingMessageBodyReader(bodies);
         open.offerDue(wanted, report.getTellsAsked() ? GIVEN_MILLIS : NEXT_MILLIS, half -> {
             Set<String> there = users.get(half.topicId());
             if (there != null && !half.user().isEmpty() && !there.contains(half.user())) {
@@ -237,7 +237,7 @@ public final class TransactionCheckScheduler
                             encoder.message(half.bytes(), facts).asReadOnlyByteBuffer())
                     .putProperty(CHECK_TIMES, Integer.toString(checks(half) + 1));
             RecallHandle id = new RecallHandle(
-                    brokerGroup, half.topicId(), new EnqueueCondition.Commit(), half.ticket(), message.id());
+                    brokerGroup, half.topicId(), new PendingReleaseCondition.Commit(), half.ticket(), message.id());
             ByteBuffer command = checkEncoder.encode(message.serialize(), id.encode());
             return Optional.of(ProducerQuestion.newBuilder()
                     .setNumber(half.ticket())

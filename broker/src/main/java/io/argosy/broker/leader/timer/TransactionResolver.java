@@ -1,11 +1,11 @@
 package io.argosy.broker.leader.timer;
 
+import io.argosy.broker.api.EndTransactionApi.TicketRange;
 import io.argosy.broker.api.RecallHandle;
-import io.argosy.broker.api.Transactions.TicketRange;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.EnqueueCondition.Commit;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.PendingReleaseCondition.Commit;
+import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.pending.PendingEnqueueBatcher;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageReader;
@@ -152,7 +152,7 @@ public final class TransactionResolver {
             return;
         }
         proposals.propose(
-                new EnqueuePendingCompact(clock.millis(), run.firstTicket(), batch.get()),
+                new ReleasePendingBatch(clock.millis(), run.firstTicket(), batch.get()),
                 Integer.class,
                 outcome -> workers.execute(() -> {
                     if (outcome instanceof CommandProposer.Outcome.Done<Integer> waited
@@ -206,7 +206,7 @@ public final class TransactionResolver {
         private final List<Decision> decisions;
         private final Map<Decision, List<Consumer<EndResult>>> unanswered;
         private final long nowMillis = clock.millis();
-        private final PendingBodyReadPass reads = new PendingBodyReadPass(bodies);
+        private final PendingMessageBodyReader reads = new PendingMessageBodyReader(bodies);
         /**
          * The number of this batch's log entries that have no outcome yet. It is one higher until all entries are
          * proposed, so that it cannot reach zero early.

@@ -2,12 +2,12 @@ package io.argosy.broker.log.search;
 
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishMultiQueue;
-import io.argosy.broker.state.command.StorePending;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.message.CompactBatchExpander;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
@@ -33,7 +33,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
      * Passes the entry's matching messages to {@code found}, in order. It does not check whether they were actually
      * enqueued.
      */
-    void find(LogEntry entry, SearchMatcher matcher, Consumer<MessageOccurrence> found) {
+    void find(LogEntry entry, SearchMatcher matcher, Consumer<MessageLogOccurrence> found) {
         if (entry.type() != EntryType.COMMAND) {
             return;
         }
@@ -51,17 +51,17 @@ record EntryMessageExtractor(TopicCatalog topics) {
                 }
             }
             case HOLD_COMPACT -> {
-                StorePendingCompact hold = StorePendingCompact.decode(payload);
-                IntFunction<Optional<EnqueueCondition>> until = ordinal -> Optional.of(hold.until(ordinal));
+                StorePendingBatch hold = StorePendingBatch.decode(payload);
+                IntFunction<Optional<PendingReleaseCondition>> until = ordinal -> Optional.of(hold.until(ordinal));
                 compact(entry, hold.batch(), 0, Optional::empty, until, matcher, found);
             }
             case RELEASE_COMPACT -> {
-                EnqueuePendingCompact release = EnqueuePendingCompact.decode(payload);
+                ReleasePendingBatch release = ReleasePendingBatch.decode(payload);
                 Supplier<Optional<ConditionalEnqueue.Cause>> cause = () -> Optional.of(release.cause());
                 compact(entry, release.batch(), 0, cause, none -> Optional.empty(), matcher, found);
             }
             case HOLD -> {
-                StorePending hold = StorePending.decode(payload);
+                StorePendingMessages hold = StorePendingMessages.decode(payload);
                 single(
                         entry,
                         hold.messages(),
@@ -85,9 +85,9 @@ record EntryMessageExtractor(TopicCatalog topics) {
             LogEntry entry,
             PublishBatch batch,
             Optional<ConditionalEnqueue.Cause> cause,
-            IntFunction<Optional<EnqueueCondition>> until,
+            IntFunction<Optional<PendingReleaseCondition>> until,
             SearchMatcher matcher,
-            Consumer<MessageOccurrence> found) {
+            Consumer<MessageLogOccurrence> found) {
         List<ConditionalEnqueue.QueueTarget> places = cause.filter(ConditionalEnqueue.AtomicSend.class::isInstance)
                 .map(together -> ((ConditionalEnqueue.AtomicSend) together).targets())
                 .orElseGet(() ->
@@ -102,7 +102,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
                     ByteBuffer own = ByteBuffer.allocate(length)
                             .put(bytes.slice(position, length))
                             .flip();
-                    found.accept(new MessageOccurrence(
+                    found.accept(new MessageLogOccurrence(
                             entry.index(),
                             entry.term(),
                             ordinal,
@@ -129,9 +129,9 @@ record EntryMessageExtractor(TopicCatalog topics) {
             CompactBatch batch,
             int firstOrdinal,
             Supplier<Optional<ConditionalEnqueue.Cause>> cause,
-            IntFunction<Optional<EnqueueCondition>> until,
+            IntFunction<Optional<PendingReleaseCondition>> until,
             SearchMatcher matcher,
-            Consumer<MessageOccurrence> found) {
+            Consumer<MessageLogOccurrence> found) {
         List<Integer> ordinals = new ArrayList<>();
         matcher.findIn(batch, ordinals::add);
         if (ordinals.isEmpty()) {
@@ -141,7 +141,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
                 .map(TopicView::name)
                 .flatMap(name -> batch.openBodies().map(bodies -> new CompactBatchExpander(batch, bodies, name)));
         Optional<ConditionalEnqueue.Cause> why = cause.get();
-        expansion.ifPresent(open -> ordinals.forEach(ordinal -> found.accept(new MessageOccurrence(
+        expansion.ifPresent(open -> ordinals.forEach(ordinal -> found.accept(new MessageLogOccurrence(
                 entry.index(),
                 entry.term(),
                 firstOrdinal + ordinal,

@@ -38,7 +38,7 @@ final class IndexedLogScanner {
     private record ScanRange(long from, long to, Optional<IndexedLogRange> part) {}
 
     private final LogIndexer index;
-    private final LogScan scan;
+    private final SequentialLogReader scan;
     private final BooleanSupplier over;
     private int stride = STRIDE_MIN;
 
@@ -47,13 +47,13 @@ final class IndexedLogScanner {
      *
      * @param over tests whether the time or byte budget is exhausted
      */
-    IndexedLogScanner(LogIndexer index, MessageLog log, Predicate<LogScan> over) {
+    IndexedLogScanner(LogIndexer index, MessageLog log, Predicate<SequentialLogReader> over) {
         this.index = index;
-        this.scan = new LogScan(log);
+        this.scan = new SequentialLogReader(log);
         this.over = () -> over.test(scan);
     }
 
-    LogScan scan() {
+    SequentialLogReader scan() {
         return scan;
     }
 
@@ -93,7 +93,7 @@ final class IndexedLogScanner {
             SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
-            Predicate<MessageOccurrence> visitor) {
+            Predicate<MessageLogOccurrence> visitor) {
         return from.compareTo(to) <= 0
                 ? upwards(messages, matcher, from, to, visitor)
                 : downwards(messages, matcher, from, to, visitor);
@@ -104,7 +104,7 @@ final class IndexedLogScanner {
             SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
-            Predicate<MessageOccurrence> visitor) {
+            Predicate<MessageLogOccurrence> visitor) {
         boolean[] enough = {false};
         return entries(from.logIndex(), to.logIndex(), matcher::mayBeIn, entry -> {
                     messages.find(entry, matcher, each -> {
@@ -124,7 +124,7 @@ final class IndexedLogScanner {
             SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
-            Predicate<MessageOccurrence> visitor) {
+            Predicate<MessageLogOccurrence> visitor) {
         long at = from.logIndex();
         while (at >= to.logIndex()) {
             ScanRange span = before(at, to.logIndex());
@@ -133,7 +133,7 @@ final class IndexedLogScanner {
             while (more) {
                 NewestMatches newest = newest(messages, matcher, span, to, below);
                 while (!newest.held.isEmpty()) {
-                    MessageOccurrence next = newest.held.removeLast();
+                    MessageLogOccurrence next = newest.held.removeLast();
                     below = next.position();
                     if (!visitor.test(next)) {
                         return Optional.empty();
@@ -154,12 +154,12 @@ final class IndexedLogScanner {
 
     /** A bounded buffer of the last matches before a position, in log order. It always keeps at least one match. */
     private static final class NewestMatches {
-        final Deque<MessageOccurrence> held = new ArrayDeque<>();
+        final Deque<MessageLogOccurrence> held = new ArrayDeque<>();
         long bytes;
         /** Whether older matches were evicted from the buffer. */
         boolean left;
 
-        void add(MessageOccurrence next) {
+        void add(MessageLogOccurrence next) {
             held.addLast(next);
             bytes += next.bytes().remaining();
             while (held.size() > HELD_MAX || (bytes > HELD_BYTES_MAX && held.size() > 1)) {

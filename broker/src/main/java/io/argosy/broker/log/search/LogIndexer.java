@@ -8,7 +8,7 @@ import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftNode.NotCommittedException;
 import io.argosy.raft.RaftStatus;
 import io.argosy.raft.storage.Disk;
-import io.argosy.raft.storage.WriteRateMeter;
+import io.argosy.raft.storage.HighWriteRateDetector;
 import io.argosy.wire.grpc.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ public final class LogIndexer implements AutoCloseable {
     private final long partBytes;
     private final LongPredicate isBusyAfter;
     private final Thread thread;
-    private final CommitTimeSamples moments = new CommitTimeSamples();
+    private final LogIndexCommitTimes moments = new LogIndexCommitTimes();
     private volatile boolean closed;
 
     // The log range that is being indexed. Confined to the indexer thread.
@@ -66,7 +66,7 @@ public final class LogIndexer implements AutoCloseable {
      * Whether the log range that is being indexed has an unreadable entry. The range then gets a Bloom filter that
      * matches every search, because the entry may later be repaired from another replica.
      */
-    private boolean damaged;
+    private boolean corrupt;
 
     private long noted = -1;
     private long removals = -1;
@@ -105,14 +105,20 @@ public final class LogIndexer implements AutoCloseable {
      */
     public static LogIndexer start(RaftNode node, MessageLog messageLog, InstantSource clock, Disk disk, Path folder) {
         return start(
-                node, messageLog, clock, disk, folder, PART_BYTES, new WriteRateMeter(System::nanoTime)::isHighAfter);
+                node,
+                messageLog,
+                clock,
+                disk,
+                folder,
+                PART_BYTES,
+                new HighWriteRateDetector(System::nanoTime)::isHighAfter);
     }
 
     /**
      * Starts the indexer thread with custom parameters.
      *
      * @param partBytes the amount of log that one filter covers
-     * @param isBusyAfter detects a high write rate, like {@link WriteRateMeter#isHighAfter}
+     * @param isBusyAfter detects a high write rate, like {@link HighWriteRateDetector#isHighAfter}
      */
     static LogIndexer start(
             RaftNode node,
@@ -140,7 +146,7 @@ public final class LogIndexer implements AutoCloseable {
             return open;
         }
         return files.data(part.getValue())
-                .map(data -> CommitTimeSamples.in(data.moments(), index))
+                .map(data -> LogIndexCommitTimes.in(data.moments(), index))
                 .orElse(OptionalLong.empty());
     }
 
@@ -204,12 +210,12 @@ public final class LogIndexer implements AutoCloseable {
         if (next > end) {
             return false;
         }
-        LogScan scan = new LogScan(messageLog);
+        SequentialLogReader scan = new SequentialLogReader(messageLog);
         boolean whole = scan.visit(next, end, entry -> {
             take(entry);
             return bytes < partBytes && !closed && !(busy && scan.diskBytes() > 0);
         });
-        damaged |= scan.damaged() > 0;
+        corrupt |= scan.corrupt() > 0;
         if (whole) {
             next = end + 1; // Advance even if the last entries were corrupt.
         }
@@ -246,7 +252,7 @@ public final class LogIndexer implements AutoCloseable {
         firstMillis = 0;
         lastMillis = 0;
         count = 0;
-        damaged = false;
+        corrupt = false;
     }
 
     private void take(LogEntry entry) {
@@ -283,7 +289,7 @@ public final class LogIndexer implements AutoCloseable {
                         lastMillis,
                         bytes,
                         new IndexedLogRange.FilterLocation(0, 0, 0, 0, 0, false)),
-                damaged ? BloomFilter.all() : BloomFilter.of(marks, distinct),
+                corrupt ? BloomFilter.all() : BloomFilter.of(marks, distinct),
                 moments.encode(from, to));
         if (skippedTo == 0) {
             // Skipped entries need their commit times when they are indexed later, so drop the times only if nothing

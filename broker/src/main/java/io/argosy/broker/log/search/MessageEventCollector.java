@@ -6,12 +6,12 @@ import io.argosy.broker.log.search.MessageHistory.QueuePosition;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.group.ConsumeCommand;
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -64,14 +64,14 @@ final class MessageEventCollector {
      * The log entries in which the message was stored as a delayed or half message, by the ID (ticket) of that pending
      * message.
      */
-    private final Map<Long, MessageOccurrence> waiting = new HashMap<>();
+    private final Map<Long, MessageLogOccurrence> waiting = new HashMap<>();
 
     private final Map<GroupPosition, Lease> leases = new HashMap<>();
 
     /** The index of the last entry in which an operator changed the group's offset. */
     private final Map<GroupPosition, Long> moves = new HashMap<>();
 
-    private final MessageScanner scan = new MessageScanner();
+    private final ProtoMessageValidator scan = new ProtoMessageValidator();
     private Optional<ByteBuffer> message = Optional.empty();
     private long first = Long.MAX_VALUE;
     private boolean whole = true;
@@ -145,7 +145,7 @@ final class MessageEventCollector {
                     return events.size() < EVENTS_MAX;
                 })
                 .isEmpty();
-        whole &= events.size() < EVENTS_MAX && search.scan().damaged() == 0;
+        whole &= events.size() < EVENTS_MAX && search.scan().corrupt() == 0;
     }
 
     /**
@@ -158,7 +158,7 @@ final class MessageEventCollector {
 
     // Pass 1: the entries that contain the message.
 
-    private boolean onOccurrence(MessageOccurrence occurrence) {
+    private boolean onOccurrence(MessageLogOccurrence occurrence) {
         boolean repeated = !events.isEmpty()
                 && occurrence
                         .cause()
@@ -176,12 +176,14 @@ final class MessageEventCollector {
         first = Math.min(first, occurrence.logIndex());
         if (occurrence.until().isPresent()) {
             waiting.put(occurrence.ticket(), occurrence.withoutBytes());
-            EnqueueCondition until = occurrence.until().get();
+            PendingReleaseCondition until = occurrence.until().get();
             add(
                     occurrence,
-                    until instanceof EnqueueCondition.Time ? EventType.WAITS_FOR_TIME : EventType.WAITS_FOR_COMMIT,
+                    until instanceof PendingReleaseCondition.Time
+                            ? EventType.WAITS_FOR_TIME
+                            : EventType.WAITS_FOR_COMMIT,
                     QueuePosition.NONE,
-                    until instanceof EnqueueCondition.Time time ? time.millis() : 0);
+                    until instanceof PendingReleaseCondition.Time time ? time.millis() : 0);
             return events.size() < EVENTS_MAX;
         }
         OptionalLong offset = messages.stored()
@@ -222,7 +224,7 @@ final class MessageEventCollector {
                 .isPresent();
     }
 
-    private void addEnqueued(MessageOccurrence occurrence, long offset) {
+    private void addEnqueued(MessageLogOccurrence occurrence, long offset) {
         ConditionalEnqueue.Cause cause = occurrence.cause().orElse(null);
         if (cause instanceof ConditionalEnqueue.PendingDue) {
             boolean timed = scan.scan(occurrence.bytes()) && scan.hasDeliveryTimestamp();
@@ -252,7 +254,7 @@ final class MessageEventCollector {
         }
     }
 
-    private void add(MessageOccurrence occurrence, EventType type, long offset, long untilMillis) {
+    private void add(MessageLogOccurrence occurrence, EventType type, long offset, long untilMillis) {
         events.add(new Event(
                 type,
                 occurrence.timestampMillis(),
@@ -296,7 +298,7 @@ final class MessageEventCollector {
         ByteBuffer payload = entry.payload();
         switch (Command.kindOf(payload)) {
             case CONSUME ->
-                ConsumeCommand.decode(payload)
+                UpdateConsumerProgress.decode(payload)
                         .changes()
                         .forEach(change -> places.stream()
                                 .filter(place -> place.topicId()
@@ -304,7 +306,7 @@ final class MessageEventCollector {
                                         && place.queueId() == change.queue().queueId())
                                 .forEach(place -> changed(entry, place, change)));
             case WITHDRAW -> {
-                MessageOccurrence held =
+                MessageLogOccurrence held =
                         waiting.get(CancelPendingMessage.decode(payload).ticket());
                 if (held != null) {
                     var position = new QueuePosition(held.topicId(), held.queueId(), QueuePosition.NONE);

@@ -14,7 +14,7 @@ import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.name.ResourceNames;
 import java.nio.ByteBuffer;
@@ -156,7 +156,7 @@ public record MessageHistoryExplainer(
                 new HashSet<>(wanted.apply(group, messages.stored().topics().nameOf(position.topicId())));
         progress.keptFilters(group, position.topicId())
                 .forEach(kept -> parse(kept).ifPresent(filters::add));
-        MessageScanner scan = new MessageScanner();
+        ProtoMessageValidator scan = new ProtoMessageValidator();
         if (!scan.scan(message) || filters.stream().anyMatch(filter -> filter.matches(scan))) {
             return List.of();
         }

@@ -2,7 +2,7 @@ package io.argosy.broker.log.search;
 
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -11,7 +11,7 @@ import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.RaftNode;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import java.time.Duration;
@@ -151,11 +151,11 @@ public final class MessageSearch {
             SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
-            Predicate<MessageOccurrence> visitor) {
+            Predicate<MessageLogOccurrence> visitor) {
         long first = first();
         SearchPosition border = SearchPosition.before(first);
         boolean[] enough = {false};
-        Predicate<MessageOccurrence> noting = occurrence -> {
+        Predicate<MessageLogOccurrence> noting = occurrence -> {
             enough[0] = !visitor.test(occurrence);
             return !enough[0];
         };
@@ -189,7 +189,7 @@ public final class MessageSearch {
         return id.matches("01[0-9A-F]{32}")
                 ? Math.min(
                         applied(),
-                        entryAt(MessageIds.madeAtMillis(Integer.parseUnsignedInt(id.substring(18, 26), 16))
+                        entryAt(MessageIdFormatter.madeAtMillis(Integer.parseUnsignedInt(id.substring(18, 26), 16))
                                 - CLOCK_SKEW_MILLIS))
                 : first();
     }
@@ -210,7 +210,7 @@ public final class MessageSearch {
         return end(page, search, isOver ? Optional.empty() : visit(search, matcher, from, to, into(page)));
     }
 
-    private Predicate<MessageOccurrence> into(SearchPageBuilder page) {
+    private Predicate<MessageLogOccurrence> into(SearchPageBuilder page) {
         return occurrence -> {
             present(occurrence).ifPresent(message -> page.add(message, occurrence.position()));
             return !page.isFull();
@@ -225,7 +225,7 @@ public final class MessageSearch {
      * Returns the message's current state, or empty if this occurrence was a duplicate, is no longer pending, or was
      * deleted.
      */
-    private Optional<MessageSearchHit> present(MessageOccurrence occurrence) {
+    private Optional<MessageSearchHit> present(MessageLogOccurrence occurrence) {
         if (occurrence.until().isPresent()) {
             return stored.waiting
                     .find(occurrence.ticket())
@@ -233,7 +233,7 @@ public final class MessageSearch {
                     .map(waits -> found(
                             occurrence,
                             OptionalLong.empty(),
-                            occurrence.until().get() instanceof EnqueueCondition.Time time
+                            occurrence.until().get() instanceof PendingReleaseCondition.Time time
                                     ? OptionalLong.of(time.millis())
                                     : OptionalLong.empty()));
         }
@@ -242,7 +242,8 @@ public final class MessageSearch {
         return offset.isPresent() ? Optional.of(found(occurrence, offset, OptionalLong.empty())) : Optional.empty();
     }
 
-    private static MessageSearchHit found(MessageOccurrence occurrence, OptionalLong offset, OptionalLong dueMillis) {
+    private static MessageSearchHit found(
+            MessageLogOccurrence occurrence, OptionalLong offset, OptionalLong dueMillis) {
         return new MessageSearchHit(
                 occurrence.bytes(),
                 occurrence.topicId(),
@@ -298,7 +299,7 @@ public final class MessageSearch {
     private long entryAt(long millis) {
         long low = first();
         long high = applied() + 1;
-        LogScan scan = new LogScan(log);
+        SequentialLogReader scan = new SequentialLogReader(log);
         while (low < high) {
             long middle = low + (high - low) / 2;
             long[] time = {Long.MAX_VALUE};

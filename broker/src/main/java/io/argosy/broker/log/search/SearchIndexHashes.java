@@ -3,21 +3,21 @@ package io.argosy.broker.log.search;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishMultiQueue;
-import io.argosy.broker.state.command.StorePending;
-import io.argosy.broker.state.command.StorePendingCompact;
-import io.argosy.broker.state.group.ConsumeCommand;
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.function.LongConsumer;
@@ -52,7 +52,7 @@ final class SearchIndexHashes {
      */
     static Set<Long> ofId(String messageId) {
         long alone = BytesHash.hash(messageId, ID);
-        if (messageId.length() != MessageIds.LENGTH || !messageId.matches("01[0-9A-F]{32}")) {
+        if (messageId.length() != MessageIdFormatter.LENGTH || !messageId.matches("01[0-9A-F]{32}")) {
             return Set.of(alone);
         }
         return Set.of(
@@ -107,13 +107,13 @@ final class SearchIndexHashes {
             case PUBLISH -> of(PublishBatch.of(payload), marks);
             case PUBLISH_COMPACT -> of(CompactBatch.of(payload), marks);
             case PUBLISH_MULTI -> PublishMultiQueue.decode(payload).batches().forEach(batch -> of(batch, marks));
-            case HOLD -> of(StorePending.decode(payload).messages(), marks);
+            case HOLD -> of(StorePendingMessages.decode(payload).messages(), marks);
             case RELEASE -> of(ConditionalEnqueue.decode(payload), marks);
-            case HOLD_COMPACT -> of(StorePendingCompact.decode(payload).batch(), marks);
-            case RELEASE_COMPACT -> of(EnqueuePendingCompact.decode(payload).batch(), marks);
+            case HOLD_COMPACT -> of(StorePendingBatch.decode(payload).batch(), marks);
+            case RELEASE_COMPACT -> of(ReleasePendingBatch.decode(payload).batch(), marks);
             case WITHDRAW ->
                 marks.accept(ofTicket(CancelPendingMessage.decode(payload).ticket()));
-            case CONSUME -> ConsumeCommand.decode(payload).changes().forEach(change -> of(change, marks));
+            case CONSUME -> UpdateConsumerProgress.decode(payload).changes().forEach(change -> of(change, marks));
             default -> {
                 // Commands about topics, groups or the log itself are not indexed.
             }

@@ -3,7 +3,7 @@ package io.argosy.broker.log.search;
 import io.argosy.broker.state.message.SystemPropertyReader;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -40,7 +40,7 @@ interface SearchMatcher {
 
             @Override
             public void findIn(CompactBatch batch, IntConsumer ordinals) {
-                if (id.length() != MessageIds.LENGTH
+                if (id.length() != MessageIdFormatter.LENGTH
                         || !id.startsWith(batch.messageId(0).substring(0, 26))) {
                     return;
                 }

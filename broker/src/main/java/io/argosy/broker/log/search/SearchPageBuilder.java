@@ -1,6 +1,6 @@
 package io.argosy.broker.log.search;
 
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,7 +13,7 @@ final class SearchPageBuilder {
 
     private final MessageSearchQuery query;
     private final List<MessageSearchHit> found = new ArrayList<>();
-    private final MessageScanner scan = new MessageScanner();
+    private final ProtoMessageValidator scan = new ProtoMessageValidator();
     private long bytes;
     private Optional<SearchPosition> last = Optional.empty();
 

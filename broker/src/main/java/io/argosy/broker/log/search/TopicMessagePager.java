@@ -1,6 +1,6 @@
 package io.argosy.broker.log.search;
 
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -28,7 +28,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     /**
      * The next messages to read from one queue. They form a run: they are consecutive in both the queue and the log.
      */
-    private record QueueHead(int queueId, MessageRun run) {
+    private record QueueHead(int queueId, ConsecutiveMessageRange run) {
         SearchPosition first() {
             return new SearchPosition(run.logIndex(), run.firstOrdinal());
         }
@@ -76,7 +76,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
      * Returns the queue offset at which to continue after reading a run of consecutive messages. Skips the whole run if
      * none of its messages was readable.
      */
-    private static long following(MessageRun run, List<StoredMessage> read, boolean newestFirst) {
+    private static long following(ConsecutiveMessageRange run, List<StoredMessage> read, boolean newestFirst) {
         if (read.isEmpty()) {
             return newestFirst ? run.baseOffset() : run.endOffset();
         }
@@ -101,7 +101,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     }
 
     /** Shortens a long run of consecutive messages to the number that the result page may need. */
-    private static MessageRun few(MessageRun run, MessageSearchQuery query) {
+    private static ConsecutiveMessageRange few(ConsecutiveMessageRange run, MessageSearchQuery query) {
         int most = query.filter().isAll() ? Math.max(1, query.limit()) : FILTERED_AT_ONCE;
         if (run.count() <= most) {
             return run;
@@ -115,7 +115,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
      * Reads a run of consecutive messages, in the order of the results. Omits messages that were just deleted or are
      * corrupt on this replica.
      */
-    private List<StoredMessage> read(MessageRun run, boolean newestFirst) {
+    private List<StoredMessage> read(ConsecutiveMessageRange run, boolean newestFirst) {
         List<StoredMessage> messages = new ArrayList<>(reader.read(List.of(run), SearchPageBuilder.BYTES_MAX)
                 .exceptionally(TopicMessagePager::nothingIfMissing)
                 .join());
@@ -153,7 +153,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         for (Optional<QueueHead> head = following(query, queueId, offset);
                 head.isPresent() && head.get().run.logIndex() == at.logIndex();
                 head = following(query, queueId, offset)) {
-            MessageRun run = head.get().run;
+            ConsecutiveMessageRange run = head.get().run;
             int shown = at.ordinal() - run.firstOrdinal() + (query.newestFirst() ? 0 : 1);
             if (shown < run.count()) {
                 return run.baseOffset() + Math.max(0, shown);

@@ -1,7 +1,7 @@
 package io.argosy.broker.log.search;
 
 import com.google.protobuf.Timestamp;
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.proto.v2.Message;
@@ -31,7 +31,7 @@ record TrimmedPendingSearch(PendingMessageTable waiting) {
             SearchPosition from,
             SearchPosition to,
             BooleanSupplier over,
-            Predicate<MessageOccurrence> visitor) {
+            Predicate<MessageLogOccurrence> visitor) {
         if (waiting.totals().messages() == 0) {
             return Optional.empty();
         }
@@ -65,17 +65,20 @@ record TrimmedPendingSearch(PendingMessageTable waiting) {
         return new SearchPosition(ticket >>> ORDINAL_BITS, (int) (ticket & ((1 << ORDINAL_BITS) - 1)));
     }
 
-    private static MessageOccurrence appearance(PendingMessage message) {
+    private static MessageLogOccurrence appearance(PendingMessage message) {
         boolean half = message.state() == PendingMessage.State.HALF;
         SearchPosition position = position(message.ticket());
-        return new MessageOccurrence(
+        return new MessageLogOccurrence(
                 position.logIndex(),
                 0,
                 position.ordinal(),
                 half ? message.dueMillis() : bornMillis(message.bytes()),
                 message.topicId(),
                 message.queueId(),
-                Optional.of(half ? new EnqueueCondition.Commit() : new EnqueueCondition.Time(message.dueMillis())),
+                Optional.of(
+                        half
+                                ? new PendingReleaseCondition.Commit()
+                                : new PendingReleaseCondition.Time(message.dueMillis())),
                 Optional.empty(),
                 message.bytes());
     }

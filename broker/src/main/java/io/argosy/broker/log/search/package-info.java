@@ -17,7 +17,7 @@
  * dataCrc           52          4  CRC-32C of filter and moments
  * headCrc           56          4  CRC-32C of bytes 0 to 55
  * filter            60          n  {@link BloomFilter}
- * moments                       m  commit times, see {@link CommitTimeSamples}
+ * moments                       m  commit times, see {@link LogIndexCommitTimes}
  * </pre>
  */
 @NullMarked

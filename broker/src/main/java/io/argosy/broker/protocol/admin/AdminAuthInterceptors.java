@@ -62,7 +62,7 @@ final class AdminAuthInterceptors {
         return headers;
     }
 
-    private static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, Status status, String why) {
+    private static <Q, A> ServerCall.Listener<Q> reject(ServerCall<Q, A> call, Status status, String why) {
         call.close(status.withDescription(why), new Metadata());
         return new ServerCall.Listener<>() {};
     }
@@ -78,7 +78,7 @@ final class AdminAuthInterceptors {
             try {
                 by = isPassedOn ? passedOnBy(headers) : PassedOnBy.getDefaultInstance();
             } catch (InvalidProtocolBufferException e) {
-                return refuse(call, Status.INVALID_ARGUMENT, "the caller cannot be identified");
+                return reject(call, Status.INVALID_ARGUMENT, "the caller cannot be identified");
             }
             boolean isHere = by.equals(PassedOnBy.getDefaultInstance());
             AdminCaller operator = new AdminCaller(
@@ -121,18 +121,18 @@ final class AdminAuthInterceptors {
             AuthenticationResult identity = identify(table, told, HostPortFormat.host(address));
             if (!identity.isKnown()) {
                 if (identity.equals(AuthenticationResult.NONE)) {
-                    return refuse(
+                    return reject(
                             call,
                             Status.UNAUTHENTICATED,
                             "administrative commands on this port require a user and its secret");
                 }
                 auditor.failedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
-                return refuse(call, Status.UNAUTHENTICATED, identity.problem());
+                return reject(call, Status.UNAUTHENTICATED, identity.problem());
             }
             AdminCaller operator = new AdminCaller(identity.user(), "", address, isPrivate(call), false, table);
             ServerCall<Q, A> watched = new DenialAuditingCall<>(call, operator, auditor);
             if (!operator.isPrivate() && table.signaturesExpire()) {
-                return refuse(
+                return reject(
                         watched,
                         Status.PERMISSION_DENIED,
                         "this command was sent in plaintext, which exposes the credentials of user '" + identity.user()

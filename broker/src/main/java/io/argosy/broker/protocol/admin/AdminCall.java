@@ -111,8 +111,8 @@ final class AdminCall<A> {
     }
 
     /** Returns the time until which a resource that is deleted now can be restored, or 0 for a permanent deletion. */
-    long deletedUntil(boolean forGood, long nowMillis) {
-        return forGood || !canBeUndone() ? 0 : nowMillis + UndoWindow.DELETION.toMillis();
+    long deletedUntil(boolean permanently, long nowMillis) {
+        return permanently || !canBeUndone() ? 0 : nowMillis + UndoWindow.DELETION.toMillis();
     }
 
     /** Runs the action if this replica is the leader, and otherwise forwards the request to the leader. */

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.consume.ConsumeService;
 import io.argosy.broker.leader.core.MonotonicScheduler;
@@ -32,9 +32,9 @@ public record AdminDependencies(
         String groupName,
         RaftNode node,
         ReplicatedState state,
-        LeaderLayer leading,
+        LeaderWiring leading,
         Consumer<DescribeReplicaResponse.Builder> more,
-        ReplicaStopReports stops,
+        ReplicaStopReasonExchange stops,
         TransactionCheckProgress askedTransactions,
         MessageLookup messages,
         ClientAuthorizer rights,

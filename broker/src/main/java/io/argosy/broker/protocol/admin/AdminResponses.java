@@ -60,8 +60,8 @@ final class AdminResponses {
         if (outcome.isDone()) {
             return OK;
         }
-        if (outcome instanceof Outcome.Rejected<?> refused) {
-            return failedPrecondition(refused.why().text());
+        if (outcome instanceof Outcome.Rejected<?> rejected) {
+            return failedPrecondition(rejected.why().text());
         }
         if (outcome instanceof Outcome.NotLeader) {
             return status(

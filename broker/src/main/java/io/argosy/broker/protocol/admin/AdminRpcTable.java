@@ -166,7 +166,7 @@ final class AdminRpcTable {
         unaudited(
                 AdminGrpc.getListClientsMethod(),
                 groupIfNamed(ListClientsRequest::getGroup),
-                atLeader(new ClientCommands(parts.leading().clients())::list));
+                atLeader(new ListClientsHandler(parts.leading().clients())::list));
 
         MessageSearchCommands messages = new MessageSearchCommands(parts.topics(), parts.messages(), changes.noticed());
         unaudited(
@@ -241,7 +241,7 @@ final class AdminRpcTable {
                 AuditRule.of("end transaction"),
                 transactions::finish);
 
-        ReplicaCommands replica = new ReplicaCommands(parts, features, clock);
+        ReplicaAdminHandler replica = new ReplicaAdminHandler(parts, features, clock);
         unaudited(AdminGrpc.getDescribeReplicaMethod(), describeCluster(), replica::describeReplica);
         unaudited(AdminGrpc.getScrubMethod(), RequiredAccess.clusterSecret(), replica::scrub);
         maintenance(AdminGrpc.getBootstrapMethod(), "found broker group", replica::bootstrap);

@@ -151,7 +151,7 @@ final class AuditRecorder {
                         .whenComplete((answer, failure) -> noted.complete(
                                 failure == null
                                         ? answer
-                                        : refused(AdminResponses.status(
+                                        : rejected(AdminResponses.status(
                                                 AdminCode.ADMIN_CODE_NO_LEADER,
                                                 "nothing was changed because the leader did not respond: "
                                                         + AdminResponses.cause(failure)))));
@@ -210,12 +210,12 @@ final class AuditRecorder {
                     .build();
         }
         if (outcome instanceof Outcome.Busy<Long> busy) {
-            return refused(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
+            return rejected(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
         }
-        return refused(AdminResponses.noLeader(dependencies.groupName()));
+        return rejected(AdminResponses.noLeader(dependencies.groupName()));
     }
 
-    private static NoteChangeResponse refused(AdminStatus why) {
+    private static NoteChangeResponse rejected(AdminStatus why) {
         return NoteChangeResponse.newBuilder().setStatus(why).build();
     }
 

@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.session.ClientDescription;
 import io.argosy.broker.state.command.BrokerGroupStage;
-import io.argosy.broker.state.command.ConfigureBrokerGroup;
+import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.topic.BrokerGroupLifecycle;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ChangeStageRequest;
@@ -38,7 +38,7 @@ final class BrokerGroupDrainCommands {
     }
 
     private DescribeLeftResponse left() {
-        DescribeLeftResponse.Builder left = RemainingDataScan.of(
+        DescribeLeftResponse.Builder left = UndrainedDataScanner.of(
                 dependencies.state(),
                 dependencies.leading().clients().subscriptionsByGroup(),
                 dependencies.groupName(),
@@ -78,20 +78,20 @@ final class BrokerGroupDrainCommands {
         // Read the index first, so that the state checked below is at least as new.
         long emptyAtIndex = appliedIndex;
         if (left().getLeftCount() > 0) {
-            call.end(refusal("is not drained yet: run 'argosy broker-group list' to see what remains"));
+            call.end(rejection("is not drained yet: run 'argosy broker-group list' to see what remains"));
         } else {
             propose(BrokerGroupStage.GONE, emptyAtIndex, call);
         }
     }
 
     private void propose(BrokerGroupStage wanted, long emptyAtIndex, AdminCall<ChangeStageResponse> call) {
-        call.change(new ConfigureBrokerGroup(clock.millis(), wanted, emptyAtIndex), BrokerGroupStage.class, now -> {
+        call.change(new SetBrokerGroupStage(clock.millis(), wanted, emptyAtIndex), BrokerGroupStage.class, now -> {
             ChangeStageResponse.Builder answer = ChangeStageResponse.newBuilder();
             if (now == wanted) {
                 return answer.setStatus(AdminResponses.OK).build();
             }
             return answer.setOvertaken(now == BrokerGroupStage.LEAVING)
-                    .setStatus(refusal(
+                    .setStatus(rejection(
                             switch (now) {
                                 case SERVING -> "is not being drained: run 'argosy broker-group drain' first";
                                 case LEAVING ->
@@ -102,7 +102,7 @@ final class BrokerGroupDrainCommands {
         });
     }
 
-    private AdminStatus refusal(String why) {
+    private AdminStatus rejection(String why) {
         return AdminResponses.failedPrecondition("broker group " + dependencies.groupName() + " " + why);
     }
 }

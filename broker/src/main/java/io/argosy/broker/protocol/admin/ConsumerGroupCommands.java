@@ -1,10 +1,10 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.leases.AbsentFilterBacklog;
+import io.argosy.broker.leader.leases.OfflineFilterBacklog;
 import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.session.GroupSubscriptions;
-import io.argosy.broker.state.command.RetainFilters;
 import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
@@ -110,14 +110,14 @@ record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
     }
 
     private void describeSettled(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
-        List<RefusedFilter> refused = new TopicAndGroupStatistics(parts).refusedFilters(request.getName());
+        List<RefusedFilter> rejected = new TopicAndGroupStatistics(parts).rejectedFilters(request.getName());
         RemotingGroupRegistry remoting = parts.leading().remotingGroups();
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
         // A group has no stored state if its consumers broadcast, or if all of its filters were rejected.
         Optional<GroupView> found = parts.state()
                 .progress()
                 .group(request.getName())
-                .or(() -> refused.isEmpty() && mode.isEmpty()
+                .or(() -> rejected.isEmpty() && mode.isEmpty()
                         ? Optional.empty()
                         : Optional.of(new GroupView(request.getName(), 0, 0, List.of(), Map.of())));
         if (found.isEmpty()) {
@@ -131,12 +131,12 @@ record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
                 .putAllInFlightByClient(largestHolders(found.get()))
                 .setSettings(GroupSettingCommands.info(parts.state(), request.getName()))
                 .addAllFilters(filters(found.get()))
-                .addAllRefusedFilters(refused)
+                .addAllRefusedFilters(rejected)
                 .setGroupId(found.get().groupId())
                 .addAllConflicts(remoting.conflicts(request.getName()))
                 .setCanComeBack(call.canBeUndone());
         mode.ifPresent(response::setRemotingMode);
-        MessageVisibility rights = new MessageVisibility(AdminCaller.current(), parts.topics());
+        MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), parts.topics());
         CompletableFuture<List<FailingMessage>> failing = new FailingMessageReporter(
                         parts.consuming().queueMessages(), this::topicName, rights)
                 .of(parts.state().progress().failing(request.getName(), FAILING_OF_QUEUE_MAX));
@@ -158,7 +158,7 @@ record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
                     .setDeletedUnread(queue.deletedUnread()));
         }
         parts.consuming().absentFilters(request.getName(), absent -> {
-            for (AbsentFilterBacklog filter : absent) {
+            for (OfflineFilterBacklog filter : absent) {
                 response.addAbsentFilters(io.argosy.proto.v1.AbsentFilter.newBuilder()
                         .setTopic(filter.topic())
                         .setExpression(filter.filter().expression())
@@ -205,7 +205,7 @@ record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
                     .map(kept -> new RetainedFilter(kept.sql(), kept.expression(), 0))
                     .toList();
             call.change(
-                    new RetainFilters(clock.millis(), group, topicId, dropped),
+                    new StoreConsumerFilters(clock.millis(), group, topicId, dropped),
                     Object.class,
                     applied -> DropFilterResponse.newBuilder()
                             .setStatus(AdminResponses.OK)

@@ -34,7 +34,7 @@ record DelayedMessageCommands(AdminDependencies parts, InstantSource clock) {
      * backfilling its log.
      */
     void list(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
-        if (parts.node().status().hollow()) {
+        if (parts.node().status().backfilling()) {
             call.onLeader(() -> listHere(request, call));
         } else {
             listHere(request, call);
@@ -47,7 +47,7 @@ record DelayedMessageCommands(AdminDependencies parts, InstantSource clock) {
             call.end(TopicCommands.noSuchTopic(request.getTopic()));
             return;
         }
-        MessageVisibility rights = new MessageVisibility(AdminCaller.current(), parts.topics());
+        MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), parts.topics());
         Predicate<PendingMessage> ofTopic = topic.isPresent()
                 ? message -> topic.get().topicId() == message.topicId()
                 : message -> rights.sees(message.topicId())
@@ -77,7 +77,7 @@ record DelayedMessageCommands(AdminDependencies parts, InstantSource clock) {
                         + Instant.ofEpochMilli(next.scanEndMillis().orElseThrow()) + " are omitted");
     }
 
-    private TimerInfo info(PendingMessage message, MessageVisibility rights) {
+    private TimerInfo info(PendingMessage message, MessageRedactionPolicy rights) {
         TimerInfo.Builder info = TimerInfo.newBuilder()
                 .setTopic(parts.topics().nameOf(message.topicId()))
                 .setDueMillis(message.dueMillis());

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * Describes the messages that a consumer group keeps failing to process. For the first few, it also reads the ID and
  * keys from the log.
  */
-record FailingMessageReporter(QueueMessageSource messages, IntFunction<String> topicName, MessageVisibility rights) {
+record FailingMessageReporter(
+        QueueMessageSource messages, IntFunction<String> topicName, MessageRedactionPolicy rights) {
 
     private static final Logger log = LoggerFactory.getLogger(FailingMessageReporter.class);
 

@@ -19,17 +19,18 @@ record FailureReasonCounter(ConsumerGroupTable progress, TopicCatalog topics) {
     private static final int KINDS_MAX = 10;
 
     /** Returns the failure reasons that the caller may read, most frequent first. */
-    List<GroupFailure> of(String group, MessageVisibility rights) {
-        List<NackedMessage> refused = progress.nacked(group, topicId -> rights.readsFailures(topicId, group), SCAN_MAX);
+    List<GroupFailure> of(String group, MessageRedactionPolicy rights) {
+        List<NackedMessage> rejected =
+                progress.nacked(group, topicId -> rights.readsFailures(topicId, group), SCAN_MAX);
         Map<NackedMessage, GroupFailure.Builder> byKind = new LinkedHashMap<>();
-        for (NackedMessage message : refused) {
+        for (NackedMessage message : rejected) {
             String kind = ConsumerFailureText.kind(message.failure());
             GroupFailure.Builder counted = byKind.computeIfAbsent(
                     new NackedMessage(message.topicId(), kind),
                     first -> GroupFailure.newBuilder()
                             .setTopic(topics.nameOf(message.topicId()))
                             .setFailure(message.failure())
-                            .setMore(refused.size() == SCAN_MAX));
+                            .setMore(rejected.size() == SCAN_MAX));
             counted.setMessages(counted.getMessages() + 1);
             if (!counted.getFailure().equals(message.failure())) {
                 counted.setFailure(kind);

@@ -13,8 +13,8 @@ import io.argosy.proto.v1.HoldFeaturesRequest;
 import io.argosy.proto.v1.HoldFeaturesResponse;
 import io.argosy.proto.v1.RaiseFeaturesRequest;
 import io.argosy.proto.v1.RaiseFeaturesResponse;
-import io.argosy.raft.ChangeRejection;
-import io.argosy.raft.ChangeRejection.Reason;
+import io.argosy.raft.RaftAdminRejection;
+import io.argosy.raft.RaftAdminRejection.Reason;
 import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;
@@ -80,7 +80,7 @@ record FeatureLevelCommands(FeatureLevelComponents upgrade, PeerAdminClient othe
     }
 
     private CompletableFuture<RaftAdminResult> tooOld(AddLearner newcomer, int known) {
-        return CompletableFuture.completedFuture(new RaftAdminResult.Rejected(new ChangeRejection(
+        return CompletableFuture.completedFuture(new RaftAdminResult.Rejected(new RaftAdminRejection(
                 Reason.OLDER_PROGRAM,
                 "replica " + newcomer.getReplicaId() + " supports feature level " + known
                         + ", but the broker group is at level "
@@ -117,8 +117,8 @@ record FeatureLevelCommands(FeatureLevelComponents upgrade, PeerAdminClient othe
                 call.forward(notLeader.leader());
                 return;
             }
-            AdminStatus status = outcome instanceof Outcome.Blocked refused
-                    ? AdminResponses.failedPrecondition(refused.why())
+            AdminStatus status = outcome instanceof Outcome.Blocked rejected
+                    ? AdminResponses.failedPrecondition(rejected.why())
                     : AdminResponses.OK;
             call.respond(RaiseFeaturesResponse.newBuilder()
                     .setStatus(status)

@@ -63,13 +63,13 @@ final class LogLevelOverrides {
         if (time.isNegative() || time.isZero() || time.compareTo(TIME_MAX) > 0) {
             return Optional.of("the duration of the log level change must be greater than 0 and at most one day");
         }
-        List<String> packages = part.isEmpty() ? List.of(ALL) : LogComponents.packagesOf(part);
+        List<String> packages = part.isEmpty() ? List.of(ALL) : LoggerNameMapper.packagesOf(part);
         if (packages.isEmpty()) {
             return Optional.of(
                     "there is no such component; use one of the components that have written log messages so far: "
                             + String.join(
                                     ", ",
-                                    LogComponents.namesOf(
+                                    LoggerNameMapper.namesOf(
                                             loggers.getLoggerList().stream().map(Logger::getName))));
         }
         packages.forEach(name -> override(loggers.getLogger(name), level, time));

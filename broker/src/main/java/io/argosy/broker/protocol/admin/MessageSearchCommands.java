@@ -147,7 +147,7 @@ final class MessageSearchCommands {
      * paging reveal nothing about them.
      */
     private Set<Integer> readableTopics() {
-        MessageVisibility rights = new MessageVisibility(AdminCaller.current(), topics);
+        MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), topics);
         return topics.all().stream()
                 .map(TopicView::topicId)
                 .filter(topicId -> rights.sees(topicId) && rights.reads(topicId))
@@ -197,7 +197,7 @@ final class MessageSearchCommands {
             return;
         }
         AdminCaller operator = AdminCaller.current();
-        MessageVisibility rights = new MessageVisibility(operator, topics);
+        MessageRedactionPolicy rights = new MessageRedactionPolicy(operator, topics);
         Set<String> read = new HashSet<>();
         for (MessageSearchHit message : found) {
             if (rights.sees(message.topicId())) {
@@ -223,14 +223,15 @@ final class MessageSearchCommands {
             return;
         }
         AdminCaller operator = AdminCaller.current();
-        MessageVisibility rights = new MessageVisibility(operator, topics);
+        MessageRedactionPolicy rights = new MessageRedactionPolicy(operator, topics);
         int topicId = origin.map(MessageHistory.QueuePosition::topicId).orElse(NO_TOPIC);
         if (!rights.sees(topicId)) {
             return; // Respond as if the message did not exist.
         }
         Optional<AccessPermission> lacks = rights.toRead(topicId);
         lacks.ifPresent(right -> response.setLacks(right.toString()));
-        history.message().ifPresent(message -> response.setMessage(MessageVisibility.shown(message, lacks.isEmpty())));
+        history.message()
+                .ifPresent(message -> response.setMessage(MessageRedactionPolicy.shown(message, lacks.isEmpty())));
         if (history.message().isPresent() && lacks.isEmpty()) {
             auditor.read(operator.toProto(), rights.storedName(topicId));
         }
@@ -287,10 +288,10 @@ final class MessageSearchCommands {
         }
     }
 
-    private FoundMessage found(MessageSearchHit message, MessageVisibility rights) {
+    private FoundMessage found(MessageSearchHit message, MessageRedactionPolicy rights) {
         Optional<AccessPermission> lacks = rights.toRead(message.topicId());
         FoundMessage.Builder found = FoundMessage.newBuilder()
-                .setMessage(MessageVisibility.shown(message.bytes(), lacks.isEmpty()))
+                .setMessage(MessageRedactionPolicy.shown(message.bytes(), lacks.isEmpty()))
                 .setTopic(topics.nameOf(message.topicId()))
                 .setQueueId(message.queueId())
                 .setStoredMillis(message.storedMillis());
@@ -300,7 +301,7 @@ final class MessageSearchCommands {
         return found.build();
     }
 
-    private LifeEvent toProto(MessageHistory.Event event, MessageVisibility rights) {
+    private LifeEvent toProto(MessageHistory.Event event, MessageRedactionPolicy rights) {
         LifeEvent.Builder told = LifeEvent.newBuilder()
                 .setWhat(event.what().name())
                 .setMillis(event.millis())

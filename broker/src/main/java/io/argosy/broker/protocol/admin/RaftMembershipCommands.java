@@ -133,10 +133,10 @@ record RaftMembershipCommands(AdminDependencies parts, FeatureLevelCommands feat
                         AdminResponses.cause(failure).toString()));
             } else if (result instanceof RaftAdminResult.Done) {
                 decided.accept(AdminResponses.OK, "");
-            } else if (result instanceof RaftAdminResult.Rejected refused) {
+            } else if (result instanceof RaftAdminResult.Rejected rejected) {
                 decided.accept(
-                        AdminResponses.failedPrecondition(refused.why().text()),
-                        refused.why().reason().name());
+                        AdminResponses.failedPrecondition(rejected.why().text()),
+                        rejected.why().reason().name());
             } else if (result instanceof RaftAdminResult.NotLeader notLeader) {
                 call.forward(notLeader.leader());
             } else {

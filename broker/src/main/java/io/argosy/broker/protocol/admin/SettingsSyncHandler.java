@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.state.settings.SettingsSyncView;
+import io.argosy.broker.state.settings.SettingsSynchronizer;
 import io.argosy.proto.v1.ListChangedSettingsRequest;
 import io.argosy.proto.v1.ListChangedSettingsResponse;
 import java.security.SecureRandom;
@@ -17,13 +17,13 @@ final class SettingsSyncHandler {
     }
 
     void list(ListChangedSettingsRequest request, AdminCall<ListChangedSettingsResponse> call) {
-        SettingsSyncView settings =
-                new SettingsSyncView(dependencies.topics(), dependencies.state().progress());
+        SettingsSynchronizer settings = new SettingsSynchronizer(
+                dependencies.topics(), dependencies.state().progress());
         ListChangedSettingsResponse.Builder response = ListChangedSettingsResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
                 .setRevision(process + settings.revision());
         if (request.getKnownRevision() != response.getRevision()) {
-            SettingsSyncView.Page page = settings.page(request.getAfter());
+            SettingsSynchronizer.Page page = settings.page(request.getAfter());
             page.copies().forEach(copy -> response.addCopies(ByteString.copyFrom(copy.encode())));
             response.setNext(page.next());
         }

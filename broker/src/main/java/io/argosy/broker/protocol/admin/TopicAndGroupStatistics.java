@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.leader.leases.FailureBackoff.BackoffStatus;
+import io.argosy.broker.leader.leases.FailingConsumerBackoff.BackoffStatus;
 import io.argosy.broker.leader.session.GroupSubscriptions;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
@@ -66,7 +66,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
                             figures.addTopics(topic.name()).addByTopic(inTopic(name, topic, progress, reading)));
         }
         if (reading.filter(GroupSubscriptions::hasInvalidFilter).isPresent()) {
-            figures.addAllRefusedFilters(refusedFilters(name));
+            figures.addAllRefusedFilters(rejectedFilters(name));
         }
         return figures.setLag(lag)
                 .addAllConflicts(parts.leading().remotingGroups().conflicts(name))
@@ -89,7 +89,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
                 .setSubscribed(
                         reading.filter(read -> read.mayRead(topic.name())).isPresent())
                 .setAllFailSinceMillis(waiting.map(BackoffStatus::sinceMillis).orElse(0L))
-                .setAllFailRefused(waiting.filter(BackoffStatus::refused).isPresent())
+                .setAllFailRefused(waiting.filter(BackoffStatus::rejected).isPresent())
                 .setDone(progress.done())
                 .setDeletedUnread(progress.deletedUnread())
                 .setFailing(parts.state().progress().countFailing(group, topic.topicId()))
@@ -98,7 +98,7 @@ record TopicAndGroupStatistics(AdminDependencies parts) {
                 .build();
     }
 
-    List<RefusedFilter> refusedFilters(String group) {
+    List<RefusedFilter> rejectedFilters(String group) {
         return parts.leading().clients().invalidFilters(group).stream()
                 .map(filter -> RefusedFilter.newBuilder()
                         .setClientId(filter.clientId())

@@ -6,8 +6,8 @@ import io.argosy.broker.protocol.admin.PendingMessageCounter.TopicCounts;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.ExtendTopicToGroup;
-import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.SettingsTimestamp;
@@ -123,7 +123,7 @@ record TopicCommands(AdminDependencies parts, InstantSource clock) {
                 .map(TopicProtoConverter::reader)
                 .toList();
         call.change(
-                new ExtendTopicToGroup(clock.millis(), request.getName(), settings, readers),
+                new ExtendTopicToBrokerGroup(clock.millis(), request.getName(), settings, readers),
                 TopicCommandOutcome.class,
                 this::created);
     }

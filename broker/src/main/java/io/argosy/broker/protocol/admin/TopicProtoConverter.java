@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
-import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.TopicPermission;

@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.timer.TransactionCheckScheduler;
-import io.argosy.broker.state.command.EnqueueCondition.Commit;
+import io.argosy.broker.state.command.PendingReleaseCondition.Commit;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
@@ -26,7 +26,7 @@ record TransactionCommands(AdminDependencies parts, InstantSource clock) {
         int limit = AdminResponses.pageSize(request.getLimit());
         long nowMillis = clock.millis();
         ListTransactionsResponse.Builder response = ListTransactionsResponse.newBuilder();
-        MessageVisibility rights = new MessageVisibility(AdminCaller.current(), parts.topics());
+        MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), parts.topics());
         boolean[] more = {false};
         int[] looks = {0};
         parts.state().pending().scanHalves(0, Long.MAX_VALUE, half -> {
@@ -64,7 +64,7 @@ record TransactionCommands(AdminDependencies parts, InstantSource clock) {
                 : AdminResponses.OK;
     }
 
-    private TransactionInfo info(PendingMessage half, long nowMillis, boolean parked, MessageVisibility rights) {
+    private TransactionInfo info(PendingMessage half, long nowMillis, boolean parked, MessageRedactionPolicy rights) {
         PendingMessageSummary content =
                 PendingMessageSummary.of(half, parts.leading().bodies());
         long ageMillis = Math.max(0, nowMillis - half.dueMillis());

@@ -1,8 +1,8 @@
 package io.argosy.broker.protocol.admin;
 
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
-import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.command.UndoWindow.Result;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
@@ -132,7 +132,7 @@ record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
             UndeleteResponse.Builder answer = withTransactions(request.getId());
             long now = clock.millis();
             call.change(
-                    ResolveDeletion.ofTopic(
+                    RestoreOrPurgeDeleted.ofTopic(
                             now,
                             request.getId(),
                             step(request),
@@ -226,7 +226,7 @@ record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
             return;
         }
         call.change(
-                ResolveDeletion.purgeTopic(
+                RestoreOrPurgeDeleted.purgeTopic(
                         clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
                 Result.class,
                 result -> DeleteTopicResponse.newBuilder()

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.registration;
 
-import static io.argosy.broker.state.settings.SettingsSyncView.PAGE_BYTES_MAX;
+import static io.argosy.broker.state.settings.SettingsSynchronizer.PAGE_BYTES_MAX;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.argosy.proto.v1.AdminGrpc;

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.registration;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.leader.publish.RemoteTopicLocator;
+import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.proto.v1.AutoCreate;
 import io.argosy.proto.v1.DescribeRoutesRequest;
 import io.argosy.proto.v1.DescribeRoutesResponse;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * auto-created. While no name server responds, the last known routes stay in use. Any thread may read; only this
  * class's own thread writes.
  */
-public final class BrokerGroupRouteCache implements RemoteTopicLocator, AutoCloseable {
+public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerGroupRouteCache.class);
 
@@ -78,7 +78,7 @@ public final class BrokerGroupRouteCache implements RemoteTopicLocator, AutoClos
     private int asked;
     private boolean asking;
     private boolean again;
-    private String lastTrouble = "";
+    private String lastIssue = "";
 
     private record CachedGroup(
             GroupRoutes view, BrokerGroup group, Map<String, TopicRoute> topics, Set<String> fifoTopics) {}
@@ -334,14 +334,14 @@ public final class BrokerGroupRouteCache implements RemoteTopicLocator, AutoClos
     private void failed(Throwable failure) {
         disconnect();
         asked++;
-        String trouble = String.valueOf(failure.getMessage());
-        if (!trouble.equals(lastTrouble)) {
-            lastTrouble = trouble;
+        String issue = String.valueOf(failure.getMessage());
+        if (!issue.equals(lastIssue)) {
+            lastIssue = issue;
             log.info(
                     "the name server did not report the other broker groups; keeping the last known list"
                             + " groups={} reason={}",
                     known.keySet(),
-                    trouble);
+                    issue);
         }
         if (!loaded && !again) {
             // Retry soon, because a new broker group waits for the first response.
@@ -356,7 +356,7 @@ public final class BrokerGroupRouteCache implements RemoteTopicLocator, AutoClos
     }
 
     private void learn(DescribeRoutesResponse response) {
-        lastTrouble = "";
+        lastIssue = "";
         Map<String, CachedGroup> now = new TreeMap<>();
         Optional<BrokerGroup> ownNow = Optional.empty();
         for (GroupRoutes view : response.getGroupsList()) {

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.registration;
 
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClusterSettingsConverter;
 import io.argosy.broker.protocol.registration.BrokerGroupConnections.Target;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
@@ -31,17 +31,17 @@ public final class ClusterSettingsSync {
      */
     private static final int OTHERS_EVERY = 5;
 
-    private final LeaderLayer layer;
+    private final LeaderWiring layer;
     private final ClusterSettingsApplier settings;
     private final BrokerGroupConnections links;
-    private final ClusterJoinGate joining;
+    private final SettingsSyncStartupGate joining;
     private final InstantSource clock;
     private final AtomicBoolean asking = new AtomicBoolean();
     private int turn;
-    private volatile String lastTrouble = "";
+    private volatile String lastIssue = "";
 
     public ClusterSettingsSync(
-            LeaderLayer layer, BrokerGroupConnections links, ClusterJoinGate joining, InstantSource clock) {
+            LeaderWiring layer, BrokerGroupConnections links, SettingsSyncStartupGate joining, InstantSource clock) {
         this.layer = layer;
         this.settings = layer.state().settings();
         this.links = links;
@@ -122,8 +122,8 @@ public final class ClusterSettingsSync {
 
     /** Logs a failure only if it differs from the previous one. */
     private void logFailure(String what) {
-        if (!what.equals(lastTrouble)) {
-            lastTrouble = what;
+        if (!what.equals(lastIssue)) {
+            lastIssue = what;
             log.warn(
                     "cannot copy the users and permissions of the cluster; the local ones still apply reason={}", what);
         }

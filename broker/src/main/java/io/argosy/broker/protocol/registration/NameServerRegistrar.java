@@ -38,7 +38,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     private final Supplier<List<GroupRetries>> retries;
     private final Supplier<Optional<ReportedRaftState>> standing;
     private final Supplier<List<ReplicaAddress>> replicas;
-    private final RegistrationAgeTracker held;
+    private final GroupNameTenureTracker held;
     private List<ReplicaAddress> sentReplicas = List.of();
     private List<GroupRetries> sentRetries = List.of();
     private boolean registering;
@@ -69,7 +69,7 @@ public final class NameServerRegistrar implements AutoCloseable {
             Supplier<SeparateNamespaces> namespaces,
             Supplier<List<GroupRetries>> retries,
             Supplier<Optional<ReportedRaftState>> standing,
-            RegistrationAgeTracker held,
+            GroupNameTenureTracker held,
             PeerProver prover) {
         this.held = held;
         this.replicas = replicas;

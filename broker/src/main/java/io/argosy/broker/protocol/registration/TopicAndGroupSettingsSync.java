@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.registration;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.settings.SettingsSyncView;
+import io.argosy.broker.state.settings.SettingsSynchronizer;
 import io.argosy.proto.v1.ListChangedSettingsRequest;
 import io.argosy.proto.v1.ListChangedSettingsResponse;
 import java.time.InstantSource;
@@ -28,7 +28,7 @@ public final class TopicAndGroupSettingsSync {
     /** The number of polls (10 seconds) after which a new group opens without the settings and copies them later. */
     private static final int POLLS_MAX = 20;
 
-    private final SettingsSyncView own;
+    private final SettingsSynchronizer own;
     private final BooleanSupplier copies;
     private final CommandProposer proposer;
     private final BrokerGroupConnections links;
@@ -46,7 +46,7 @@ public final class TopicAndGroupSettingsSync {
      * @param copies whether this replica is the leader and the feature level allows copied settings
      */
     public TopicAndGroupSettingsSync(
-            SettingsSyncView own,
+            SettingsSynchronizer own,
             BooleanSupplier copies,
             CommandProposer proposer,
             BrokerGroupConnections links,
@@ -102,7 +102,7 @@ public final class TopicAndGroupSettingsSync {
         private final AtomicBoolean asking = new AtomicBoolean();
 
         private volatile SyncProgress taken = new SyncProgress(0, 0, "");
-        private volatile String lastTrouble = "";
+        private volatile String lastIssue = "";
 
         SourceReplica(String address) {
             this.address = address;
@@ -167,8 +167,8 @@ public final class TopicAndGroupSettingsSync {
         /** Logs a failure only if it differs from the previous one. */
         private void failed(String why) {
             asked = true;
-            if (!why.equals(lastTrouble)) {
-                lastTrouble = why;
+            if (!why.equals(lastIssue)) {
+                lastIssue = why;
                 log.warn("settings of topics and consumer groups were not copied from={} reason={}", address, why);
             }
         }

@@ -7,7 +7,7 @@ import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.GroupFilter;
 import io.argosy.proto.v1.ListClientsRequest;
-import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.ClientLanguageCodes;
 import io.argosy.server.remoting.RemotingAccessControl;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
@@ -89,9 +89,10 @@ record AdminClientInfoHandler(
         return living.stream()
                 .map(client -> "{\"clientAddr\":" + RemotingJson.quoted(client.getAddress()) + ",\"clientId\":"
                         + RemotingJson.quoted(client.getClientId()) + ",\"language\":"
-                        + RemotingJson.quoted(ClientLanguages.name(ClientLanguages.number(client.getLanguage())))
+                        + RemotingJson.quoted(
+                                ClientLanguageCodes.name(ClientLanguageCodes.number(client.getLanguage())))
                         + ",\"version\":"
-                        + ClientLanguages.ordinal(client.getVersion()) + '}')
+                        + ClientLanguageCodes.ordinal(client.getVersion()) + '}')
                 .collect(Collectors.joining(",", "\"connectionSet\":[", "]"));
     }
 

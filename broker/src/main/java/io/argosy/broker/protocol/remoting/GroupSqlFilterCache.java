@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.proto.v2.Subscription;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,9 +34,9 @@ final class GroupSqlFilterCache {
     }
 
     /** Returns the SQL filter in the group's most recent subscription. Clients check tag filters themselves. */
-    synchronized Optional<MessageSelector> find(String group, String topic) {
+    synchronized Optional<RawFilterExpression> find(String group, String topic) {
         return Optional.ofNullable(members.get(group))
                 .flatMap(all -> RemotingClientSessions.filter(all.get(all.size() - 1).subscription, topic))
-                .filter(MessageSelector::sql);
+                .filter(RawFilterExpression::sql);
     }
 }

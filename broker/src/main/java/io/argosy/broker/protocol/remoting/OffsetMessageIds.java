@@ -1,16 +1,16 @@
 package io.argosy.broker.protocol.remoting;
 
-import static io.argosy.server.remoting.ClientLanguages.supportsIpv6Hosts;
+import static io.argosy.server.remoting.ClientLanguageCodes.supportsIpv6Hosts;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.Publisher.MessageResult;
-import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.server.remoting.EndTransactionHandler;
 import io.argosy.server.remoting.RemotingConnection;
 import io.argosy.server.remoting.RemotingRequest;
-import io.argosy.wire.batch.RecallHandles;
+import io.argosy.wire.batch.RecallHandleCodec;
 import io.argosy.wire.name.Namespaces;
 import java.net.InetSocketAddress;
 import java.util.HexFormat;
@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
  * The third layout is for numbers that do not fit the first, and is that of earlier versions. It sets bit 62 only for a
  * retry topic, where clients know only queue 0, so the layouts do not overlap. Any thread.
  */
-record OffsetMessageIds(TopicNumbers topics, StoreHostResolver storeHost) {
+record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost) {
 
     private static final Pattern TEXT = Pattern.compile("\\p{XDigit}{32}|\\p{XDigit}{56}");
     private static final int POSITION_DIGITS = 16;
@@ -105,7 +105,8 @@ record OffsetMessageIds(TopicNumbers topics, StoreHostResolver storeHost) {
      */
     Id ofSent(RemotingRequest request, String topic, int queueId, MessageResult sent) {
         if (sent.recallHandle().isPresent()) {
-            return ofPending(request, RecallHandles.ticket(sent.recallHandle().get()));
+            return ofPending(
+                    request, RecallHandleCodec.ticket(sent.recallHandle().get()));
         }
         var place = new MessageQueuePosition(RemotingMessageCodec.isRetry(topic), queueId, sent.offset());
         return new Id(host(request), issuedPosition(sent.topicNumber(), place));
@@ -138,7 +139,7 @@ record OffsetMessageIds(TopicNumbers topics, StoreHostResolver storeHost) {
     }
 
     static long position(int topicNumber, MessageQueuePosition place) {
-        boolean fits = topicNumber != TopicNumbers.UNKNOWN
+        boolean fits = topicNumber != OffsetIdTopicNumbers.UNKNOWN
                 && place.queueId() >>> QUEUE_BITS == 0
                 && place.offset() >>> OFFSET_BITS == 0;
         return fits
@@ -169,7 +170,7 @@ record OffsetMessageIds(TopicNumbers topics, StoreHostResolver storeHost) {
                     : Optional.of(new Location(named, place));
         }
         long topicNumber = (position - WITH_TOPIC) >>> TOPIC_SHIFT;
-        if (topicNumber > TopicNumbers.MAX) {
+        if (topicNumber > OffsetIdTopicNumbers.MAX) {
             return Optional.empty();
         }
         String namespace = request.isolatedNamespace();

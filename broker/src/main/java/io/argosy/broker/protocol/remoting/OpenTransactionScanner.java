@@ -96,7 +96,7 @@ public final class OpenTransactionScanner {
     }
 
     /**
-     * Returns the topics with transactions that are due for a status check, by {@link CombinedProducerStreams#groupOf producer group},
+     * Returns the topics with transactions that are due for a status check, by {@link TransactionCheckTargets#groupOf producer group},
      * as of the last scan. Does not block.
      */
     public Map<String, Set<String>> open() {
@@ -167,7 +167,7 @@ public final class OpenTransactionScanner {
                 return;
             }
             Message message = Message.parseFrom(whole.get().bytes());
-            String group = CombinedProducerStreams.groupOf(namespaces.get(), topic.name(), message);
+            String group = TransactionCheckTargets.groupOf(namespaces.get(), topic.name(), message);
             if (!group.isEmpty()) {
                 found.computeIfAbsent(group, first -> new HashSet<>()).add(topic.name());
             }

@@ -4,17 +4,17 @@ import static io.argosy.server.remoting.RemotingResponseCode.MOVED;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ConsumerOffsetApi.GroupQueue;
+import io.argosy.broker.api.ConsumerOffsetApi.OffsetQuery;
+import io.argosy.broker.api.ConsumerOffsetApi.Position;
 import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.api.EmptyResult;
 import io.argosy.broker.api.ErrorCode;
-import io.argosy.broker.api.MessageSelector;
-import io.argosy.broker.api.Offsets.GroupQueue;
-import io.argosy.broker.api.Offsets.OffsetQuery;
-import io.argosy.broker.api.Offsets.Position;
+import io.argosy.broker.api.PullByOffsetApi.PullMode;
+import io.argosy.broker.api.PullByOffsetApi.PullRequest;
+import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.api.QueueReads.PullMode;
-import io.argosy.broker.api.QueueReads.PullRequest;
-import io.argosy.broker.api.QueueReads.PullResult;
+import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.proto.v2.Message;
 import io.argosy.server.remoting.GoClientQuirks;
 import io.argosy.server.remoting.RemotingConnection;
@@ -114,7 +114,7 @@ final class PullAndOffsetHandler {
             return;
         }
         int count = (int) Math.max(1, request.numberOr("maxMsgNums", 32));
-        MessageSelector filter = filter(request, flag, group, topic);
+        RawFilterExpression filter = filter(request, flag, group, topic);
         Duration wait = Duration.ofMillis(waitMillis);
         PullRequest pull = new PullRequest(
                 group, new QueueName(topic, queueId), offset, filter, count, wait, PullMode.REMOTING_CONSUMER);
@@ -149,7 +149,7 @@ final class PullAndOffsetHandler {
     }
 
     /** Returns the filter in the pull request, or else the one in the client's last heartbeat. */
-    private MessageSelector filter(RemotingRequest request, int flag, String group, String topic) {
+    private RawFilterExpression filter(RemotingRequest request, int flag, String group, String topic) {
         String type = request.textOr("expressionType", "TAG");
         if ((flag & HAS_SUBSCRIPTION) != 0) {
             return RemotingClientSessions.filter(request.textOr("subscription", "*"), type);
@@ -158,7 +158,7 @@ final class PullAndOffsetHandler {
                 .versions(group)
                 .filter(versions -> versions.isOutdated(topic, request.numberOr("subVersion", 0)));
         // Another member's tag filter is not used, because it could skip messages that this consumer wants.
-        Optional<MessageSelector> known = type.equals(SQL)
+        Optional<RawFilterExpression> known = type.equals(SQL)
                 ? RemotingClientSessions.of(request).filter(request, group, topic)
                 : RemotingClientSessions.of(request).subscribedFilter(group, topic);
         if (known.isEmpty() && type.equals(SQL)) {
@@ -173,7 +173,7 @@ final class PullAndOffsetHandler {
                     "this server has not yet received the consumer's latest SQL filter");
         }
         // Without a current filter, all messages are returned: clients apply tag filters themselves.
-        return known.filter(current -> outdated.isEmpty()).orElse(MessageSelector.ALL);
+        return known.filter(current -> outdated.isEmpty()).orElse(RawFilterExpression.ALL);
     }
 
     private void pulled(RemotingRequest request, String topic, long asked, PullResult result) {
@@ -366,7 +366,7 @@ final class PullAndOffsetHandler {
 
     /**
      * Responds with the maximum offset of a queue. A broadcast consumer gets the minimum offset for a queue that was
-     * added while it ran, so that it skips no messages (see {@link AddedQueueTracker}).
+     * added while it ran, so that it skips no messages (see {@link BroadcastNewQueueTracker}).
      */
     void maxOffset(RemotingRequest request) {
         boolean added =
@@ -420,13 +420,13 @@ final class PullAndOffsetHandler {
             MessageQueuePosition position,
             Consumer<Optional<Message>> answer) {
         PullRequest pull =
-                lookup(group, new QueueName(topic, position.queueId()), position.offset(), MessageSelector.ALL);
+                lookup(group, new QueueName(topic, position.queueId()), position.offset(), RawFilterExpression.ALL);
         read(request, pull, TIMEOUT, result -> {
             answer.accept(result.messages().stream().findFirst().map(RemotingMessageCodec::parse));
         });
     }
 
-    private static PullRequest lookup(String group, QueueName queue, long offset, MessageSelector filter) {
+    private static PullRequest lookup(String group, QueueName queue, long offset, RawFilterExpression filter) {
         return new PullRequest(group, queue, offset, filter, 1, Duration.ZERO, PullMode.LOOKUP);
     }
 

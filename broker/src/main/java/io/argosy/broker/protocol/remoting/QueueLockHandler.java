@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.remoting;
 
 import static io.argosy.server.remoting.RemotingResponseCode.illegal;
 
-import io.argosy.broker.api.ConsumerLocks.LockRequest;
+import io.argosy.broker.api.QueueLockApi.LockRequest;
 import io.argosy.broker.api.QueueName;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;

@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.remoting;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
-import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.ClientLanguageCodes;
 import io.argosy.server.remoting.RemotingRequest;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.wire.access.AuthenticationResult;
@@ -34,8 +34,8 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
                 request.clientId(group),
                 request.user.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(request.user, ""),
                 request.address(),
-                ClientLanguages.name(request.frame.language()),
-                ClientLanguages.version(request.frame.version()),
+                ClientLanguageCodes.name(request.frame.language()),
+                ClientLanguageCodes.version(request.frame.version()),
                 request.isolatedNamespace(),
                 "",
                 System.nanoTime() + timeout.toNanos(),

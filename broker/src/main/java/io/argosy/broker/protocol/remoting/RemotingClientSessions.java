@@ -3,9 +3,9 @@ package io.argosy.broker.protocol.remoting;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.api.GroupMembers.WatchRequest;
-import io.argosy.broker.api.MessageSelector;
-import io.argosy.broker.leader.remoting.FilterSummaries;
+import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
+import io.argosy.broker.api.RawFilterExpression;
+import io.argosy.broker.leader.remoting.FilterSummarizer;
 import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.proto.v1.FilterSummary;
 import io.argosy.proto.v1.SoughtPlaces;
@@ -23,9 +23,9 @@ import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.Subscription;
 import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.server.remoting.ClientLanguages;
-import io.argosy.server.remoting.ClientState;
+import io.argosy.server.remoting.ClientLanguageCodes;
 import io.argosy.server.remoting.InProcessServerCall;
+import io.argosy.server.remoting.RemotingClientState;
 import io.argosy.server.remoting.RemotingConnection;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingRequest;
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * separate session with its own client ID and Telemetry stream, so that operators see it and its permissions are
  * checked as for a gRPC client.
  */
-final class RemotingClientSessions implements ClientState {
+final class RemotingClientSessions implements RemotingClientState {
 
     private static final Logger log = LoggerFactory.getLogger(RemotingClientSessions.class);
 
@@ -306,25 +306,25 @@ final class RemotingClientSessions implements ClientState {
     }
 
     /** @param entry RocketMQ's {@code SubscriptionData} */
-    static MessageSelector filter(RemotingJson entry) {
+    static RawFilterExpression filter(RemotingJson entry) {
         return filter(
                 entry.text("subString").orElse("*"),
                 entry.text("expressionType").orElse("TAG"));
     }
 
-    static MessageSelector filter(String expression, String type) {
-        return new MessageSelector(type.equals("SQL92"), expression.isBlank() ? "*" : expression);
+    static RawFilterExpression filter(String expression, String type) {
+        return new RawFilterExpression(type.equals("SQL92"), expression.isBlank() ? "*" : expression);
     }
 
-    static FilterExpression expression(MessageSelector filter) {
+    static FilterExpression expression(RawFilterExpression filter) {
         return FilterExpression.newBuilder()
                 .setType(filter.sql() ? FilterType.SQL : FilterType.TAG)
                 .setExpression(filter.text())
                 .build();
     }
 
-    private static MessageSelector selector(SubscriptionEntry entry) {
-        return new MessageSelector(
+    private static RawFilterExpression selector(SubscriptionEntry entry) {
+        return new RawFilterExpression(
                 entry.getExpression().getType() == FilterType.SQL,
                 entry.getExpression().getExpression());
     }
@@ -408,7 +408,7 @@ final class RemotingClientSessions implements ClientState {
     }
 
     /** Returns the retry settings that an operator configured for the consumer group. */
-    synchronized Optional<SendBackHandler.GroupRetrySettings> rules(String group) {
+    synchronized Optional<ConsumerSendBackHandler.GroupRetrySettings> rules(String group) {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.rules);
     }
 
@@ -418,18 +418,18 @@ final class RemotingClientSessions implements ClientState {
     }
 
     /** Returns the filter with which the client subscribes to the topic in the group. */
-    synchronized Optional<MessageSelector> subscribedFilter(String group, String topic) {
+    synchronized Optional<RawFilterExpression> subscribedFilter(String group, String topic) {
         return Optional.ofNullable(sessions.get(clientId(group)))
                 .flatMap(session -> session.lastSettings)
                 .flatMap(said -> filter(said.getSubscription(), topic));
     }
 
     /** Returns this client's filter for the topic, or else the SQL filter of another member on this replica. */
-    Optional<MessageSelector> filter(RemotingRequest request, String group, String topic) {
+    Optional<RawFilterExpression> filter(RemotingRequest request, String group, String topic) {
         return subscribedFilter(group, topic).or(() -> clients.filters.find(request.full(group), topic));
     }
 
-    static Optional<MessageSelector> filter(Subscription subscription, String topic) {
+    static Optional<RawFilterExpression> filter(Subscription subscription, String topic) {
         return subscription.getSubscriptionsList().stream()
                 .filter(entry -> entry.getTopic().getName().equals(topic))
                 .map(RemotingClientSessions::selector)
@@ -455,9 +455,9 @@ final class RemotingClientSessions implements ClientState {
         private final String member;
         private final String group;
         private final String connectionId = UUID.randomUUID().toString();
-        private final AddedQueueTracker addedQueues = new AddedQueueTracker(clock);
-        private volatile SendBackHandler.GroupRetrySettings rules =
-                new SendBackHandler.GroupRetrySettings(Optional.empty(), List.of());
+        private final BroadcastNewQueueTracker addedQueues = new BroadcastNewQueueTracker(clock);
+        private volatile ConsumerSendBackHandler.GroupRetrySettings rules =
+                new ConsumerSendBackHandler.GroupRetrySettings(Optional.empty(), List.of());
         private volatile Optional<Settings> lastSettings = Optional.empty();
         private volatile ConsumerMode mode = ConsumerMode.getDefaultInstance();
         private volatile SubscriptionVersions versions = new SubscriptionVersions(List.of());
@@ -612,7 +612,7 @@ final class RemotingClientSessions implements ClientState {
             }
             Subscription subscription = lastSettings.orElseThrow().getSubscription();
             List<FilterSummary> filters = subscription.getSubscriptionsList().stream()
-                    .map(entry -> FilterSummaries.of(selector(entry)))
+                    .map(entry -> FilterSummarizer.of(selector(entry)))
                     .toList();
             String address = connection.client().address();
             WatchRequest watch = new WatchRequest(
@@ -655,7 +655,7 @@ final class RemotingClientSessions implements ClientState {
 
             String topic = Namespaces.strip(heartbeat.isolatedNamespace(), places.getTopic());
             Map<Integer, Long> offsets = places.getOffsetsMap();
-            boolean cpp = ClientLanguages.isCpp(heartbeat.frame.language());
+            boolean cpp = ClientLanguageCodes.isCpp(heartbeat.frame.language());
             var body =
                     ByteString.copyFromUtf8(cpp ? tools.offsetList(topic, offsets) : tools.offsetTable(topic, offsets));
             connection.sendOneWay(
@@ -716,7 +716,7 @@ final class RemotingClientSessions implements ClientState {
             }
         }
 
-        private SendBackHandler.GroupRetrySettings rules(RetryPolicy policy) {
+        private ConsumerSendBackHandler.GroupRetrySettings rules(RetryPolicy policy) {
             ClientSettingsPolicy usual = ClientSettingsPolicy.DEFAULT;
             List<Long> delays = policy.getCustomizedBackoff().getNextList().stream()
                     .map(delay -> delay.getSeconds() * 1000 + delay.getNanos() / 1_000_000)
@@ -725,7 +725,7 @@ final class RemotingClientSessions implements ClientState {
             Optional<Integer> retries = policy.getMaxAttempts() == usual.deliveryAttempts()
                     ? Optional.empty()
                     : Optional.of(policy.getMaxAttempts() - 1);
-            return new SendBackHandler.GroupRetrySettings(
+            return new ConsumerSendBackHandler.GroupRetrySettings(
                     retries, delays.equals(usualDelays.toList()) ? List.of() : delays);
         }
 

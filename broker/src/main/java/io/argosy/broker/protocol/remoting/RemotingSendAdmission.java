@@ -59,8 +59,8 @@ public final class RemotingSendAdmission implements SendAdmission {
         if (!rights.mayWrite(user, topic)) {
             try {
                 rights.require(new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);
-            } catch (BrokerError refusal) {
-                return Optional.of(refusal);
+            } catch (BrokerError rejection) {
+                return Optional.of(rejection);
             }
         }
         return quotaOf(user).flatMap(quota -> exhausted(quota));

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.remoting;
 
 import static io.argosy.broker.protocol.remoting.RemotingApiCall.responseCode;
-import static io.argosy.broker.protocol.remoting.ReplyHandler.withBrokerGroup;
+import static io.argosy.broker.protocol.remoting.RequestReplyForwarder.withBrokerGroup;
 import static io.argosy.server.remoting.RemotingResponseCode.ERROR;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
@@ -39,8 +39,8 @@ final class RemotingSendHandler {
     private final InstantSource clock;
 
     private final OffsetMessageIds ids;
-    private final SenderIdAllocator senders;
-    private final SendBackHandler retries;
+    private final DedupSenderIdAllocator senders;
+    private final ConsumerSendBackHandler retries;
 
     private final SendAdmission gate;
     private final ReplyAddressSigner replyAddresses;
@@ -49,8 +49,8 @@ final class RemotingSendHandler {
     RemotingSendHandler(
             RouteSource routes,
             OffsetMessageIds ids,
-            SenderIdAllocator senders,
-            SendBackHandler retries,
+            DedupSenderIdAllocator senders,
+            ConsumerSendBackHandler retries,
             SendAdmission gate,
             InstantSource clock) {
         this.gate = gate;
@@ -126,7 +126,8 @@ final class RemotingSendHandler {
      * the message again, a property shows this, and the message is not deduplicated.
      */
     private long senderOfHalf(String group, RemotingMessageCodec.SentMessage half, List<String> ids) {
-        return RemotingMessageIds.isRecent(half.properties().getOrDefault(RemotingProperties.ID, ""), half.bornMillis())
+        return RemotingMessageIdDecoder.isRecent(
+                                half.properties().getOrDefault(RemotingProperties.ID, ""), half.bornMillis())
                         && !half.properties().containsKey(RemotingProperties.SENT_BEFORE)
                 ? HALVES | Integer.toUnsignedLong((group + '\n' + half.topic()).hashCode())
                 : senders.of(ids);

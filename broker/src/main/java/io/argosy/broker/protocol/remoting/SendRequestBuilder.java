@@ -39,7 +39,7 @@ final class SendRequestBuilder {
         return ids;
     }
 
-    /** @param sender see {@link SenderIdAllocator} */
+    /** @param sender see {@link DedupSenderIdAllocator} */
     SendRequest build(long sender) {
         return new SendRequest(serialized, sender, QueueSelection.PRODUCER);
     }

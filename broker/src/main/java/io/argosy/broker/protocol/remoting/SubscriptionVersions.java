@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.remoting;
 import static io.argosy.server.remoting.RemotingResponseCode.SUCCESS;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.server.remoting.RemotingConnection;
 import io.argosy.server.remoting.RemotingFrame;
 import io.argosy.server.remoting.RemotingJson;
@@ -52,7 +52,7 @@ final class SubscriptionVersions {
      * Asks the client for its current subscription, and adopts the version if the filter is unchanged. Clients also
      * raise the version at each rebalance, and their next heartbeat may be 30 seconds away.
      */
-    void refresh(RemotingConnection connection, String group, String topic, MessageSelector known) {
+    void refresh(RemotingConnection connection, String group, String topic, RawFilterExpression known) {
         if (!connection.isWritable() || !asking.compareAndSet(false, true)) {
             return;
         }

@@ -2,17 +2,17 @@ package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.QueueAssignments;
-import io.argosy.broker.api.QueueAssignments.AssignmentRequest;
-import io.argosy.broker.api.QueueAssignments.Strategy;
+import io.argosy.broker.api.QueueAssignmentApi;
+import io.argosy.broker.api.QueueAssignmentApi.AssignmentRequest;
+import io.argosy.broker.api.QueueAssignmentApi.Strategy;
 import io.argosy.proto.v1.ShareQueuesRequest;
 import io.argosy.proto.v1.ShareQueuesResponse;
 import io.argosy.wire.protocol.Statuses;
 import java.time.Duration;
 import java.util.BitSet;
 
-/** Translates the gRPC method {@code ShareQueues} to {@link QueueAssignments}. */
-public record AssignmentHandler(QueueAssignments assignments)
+/** Translates the gRPC method {@code ShareQueues} to {@link QueueAssignmentApi}. */
+public record AssignmentHandler(QueueAssignmentApi assignments)
         implements LeaderRpcHandler.OfRequest<ShareQueuesRequest> {
 
     @Override

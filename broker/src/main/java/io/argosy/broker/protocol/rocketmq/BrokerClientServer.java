@@ -1,11 +1,11 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.broker.leader.access.ClientAuthorizer;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.leader.session.ClientRegistry;
-import io.argosy.broker.protocol.remoting.RemotingHandlers;
+import io.argosy.broker.protocol.remoting.RemotingHandlerWiring;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v2.Status;
@@ -60,11 +60,11 @@ public final class BrokerClientServer implements AutoCloseable {
 
     private final ClientCallRouter router;
     private final BrokerGroupForwarder onward;
-    private final ForwardedProducerTracker passed;
+    private final DrainForwardedProducers passed;
     private final RelayService relayService;
     private final ClientLivenessReporter reports;
     private final TransactionCheckPoller askedProducers;
-    private final ClientPortController listener;
+    private final LeaderlessPortCloser listener;
     private final TelemetryStreamHandler telemetry;
     private final TransactionCheckDispatcher statusChecks;
     private final Map<ReplicaId, RelayConnection> links = new ConcurrentHashMap<>();
@@ -87,9 +87,9 @@ public final class BrokerClientServer implements AutoCloseable {
     public record Dependencies(
             InetSocketAddress listen,
             ClientPortTls tls,
-            Leadership leadership,
+            LeadershipView leadership,
             RouteSource routes,
-            Map<String, LeaderMethod> leaderCalls,
+            Map<String, LeaderOnlyRpcMethod> leaderCalls,
             ClientRegistry clients,
             ClientAuthorizer rights,
             Supplier<Namespaces> namespaces,
@@ -103,8 +103,8 @@ public final class BrokerClientServer implements AutoCloseable {
             InstantSource clock,
             StartupCatchUpStatus catchUp,
             BooleanSupplier othersMayLead,
-            Optional<RemotingHandlers.Dependencies> remoting,
-            List<StreamService> moreServices) {
+            Optional<RemotingHandlerWiring.Dependencies> remoting,
+            List<LongLivedStreamService> moreServices) {
         public Dependencies {
             leaderCalls = Map.copyOf(leaderCalls);
             moreServices = List.copyOf(moreServices);
@@ -115,21 +115,22 @@ public final class BrokerClientServer implements AutoCloseable {
         this.dependencies = dependencies;
         MonotonicScheduler timers = dependencies.timers();
         DelayedActionScheduler later = (delay, action) -> timers.schedule(delay.toNanos(), action);
-        var refused = new ClientRejectionCache(new ClientRejectionNotifier(this::connected, this::link, timers), later);
-        ClientIdLimiter newClients = new ClientIdLimiter(dependencies.clients());
+        var rejected =
+                new ClientRejectionCache(new RejectedClientBroadcaster(this::connected, this::link, timers), later);
+        ClientIdCountLimiter newClients = new ClientIdCountLimiter(dependencies.clients());
         telemetry = new TelemetryStreamHandler(
                 dependencies.settings(),
                 dependencies.clients(),
                 new BrokerSessionAuthorizer(dependencies.rights(), dependencies.quotas(), newClients),
                 dependencies.namespaces(),
-                refused,
+                rejected,
                 later);
         RouteAndHeartbeatHandler localCalls =
                 new RouteAndHeartbeatHandler(new RouteEncoder(dependencies.routes()), telemetry);
         router = new ClientCallRouter(dependencies, localCalls, newClients, this::link);
         reports = new ClientLivenessReporter(dependencies, this::link, this::connected);
         onward = new BrokerGroupForwarder(dependencies.tls(), timers::nanoTime);
-        passed = new ForwardedProducerTracker(dependencies.clock());
+        passed = new DrainForwardedProducers(dependencies.clock());
         ClientGrpcServiceFactory calls = new ClientGrpcServiceFactory(
                 this::admit, dependencies.namespaces(), dependencies.clock(), timers::nanoTime);
         ServerServiceDefinition messaging = calls.messagingService(
@@ -143,22 +144,23 @@ public final class BrokerClientServer implements AutoCloseable {
                 dependencies.namespaces(),
                 dependencies.rights(),
                 dependencies.clock());
-        Optional<RemotingHandlers> classic =
-                dependencies.remoting().map(broker -> new RemotingHandlers(server, broker, ForwardingBrokerApi::new));
+        Optional<RemotingHandlerWiring> classic = dependencies
+                .remoting()
+                .map(broker -> new RemotingHandlerWiring(server, broker, ForwardingBrokerApi::new));
         statusChecks = new TransactionCheckDispatcher(
                 classic.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
-        relayService = new RelayService(dependencies, refused, statusChecks);
+        relayService = new RelayService(dependencies, rejected, statusChecks);
         askedProducers = new TransactionCheckPoller(dependencies.leadership(), statusChecks, this::link, timers);
-        listener = new ClientPortController(
+        listener = new LeaderlessPortCloser(
                 dependencies.listen(),
-                address -> server(address, classic.map(RemotingHandlers::protocol), List.of(messaging, own)),
+                address -> server(address, classic.map(RemotingHandlerWiring::protocol), List.of(messaging, own)),
                 dependencies.leadership(),
                 dependencies.catchUp(),
                 dependencies.othersMayLead(),
                 () -> {
                     router.portClosed();
                     telemetry.completeAll();
-                    dependencies.moreServices().forEach(StreamService::endStreams);
+                    dependencies.moreServices().forEach(LongLivedStreamService::endStreams);
                 },
                 timers);
     }
@@ -169,15 +171,15 @@ public final class BrokerClientServer implements AutoCloseable {
                 dependencies.remoting().isPresent() && RelayedTransactionVerifier.isRelayed(method, headers)
                         ? rights.identifyRelayed(headers)
                         : rights.identify(headers);
-        Optional<Status> rejection = rights.identityError(identity).map(why -> ErrorStatuses.of(why));
+        Optional<Status> rejection = rights.identityError(identity).map(why -> ErrorStatusMapper.of(why));
         return new HeaderAuthResult(identity, rejection.isPresent(), rejection);
     }
 
     private Server server(
-            InetSocketAddress address, Optional<NonGrpcProtocol> classic, List<ServerServiceDefinition> calls) {
+            InetSocketAddress address, Optional<NonGrpcProtocol> remoting, List<ServerServiceDefinition> calls) {
         StreamAdmissionInterceptor guard = new StreamAdmissionInterceptor(dependencies.rights());
         NettyServerBuilder builder = ClientListenerFactory.builder(
-                        address, dependencies.tls(), dependencies.clientLimits(), classic)
+                        address, dependencies.tls(), dependencies.clientLimits(), remoting)
                 .intercept(new ArrivalTimeInterceptor(dependencies.clock()))
                 .addServices(calls)
                 .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(dependencies.routes())));
@@ -198,7 +200,7 @@ public final class BrokerClientServer implements AutoCloseable {
                 .toList();
     }
 
-    public ForwardedProducerTracker passedProducers() {
+    public DrainForwardedProducers passedProducers() {
         return passed;
     }
 

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 public record BrokerRoutes(
         String groupName,
         Supplier<Optional<UUID>> groupUuid,
-        Leadership leadership,
+        LeadershipView leadership,
         Supplier<List<Replica>> replicas,
         TopicCatalog topics,
         TopicCatalog.AutoCreate autoCreate,

@@ -12,7 +12,7 @@ import io.argosy.wire.protocol.ClientHeaders;
 import java.util.Optional;
 
 /** Checks a client session against the user's permissions, client ID limits and connection quota. */
-record BrokerSessionAuthorizer(ClientAuthorizer rights, UserQuotaRegistry quotas, ClientIdLimiter newClients)
+record BrokerSessionAuthorizer(ClientAuthorizer rights, UserQuotaRegistry quotas, ClientIdCountLimiter newClients)
         implements ClientSessionAuthorizer {
 
     @Override
@@ -30,19 +30,19 @@ record BrokerSessionAuthorizer(ClientAuthorizer rights, UserQuotaRegistry quotas
         return rights.problem(headers, connection.address(), claim)
                 .or(() -> newClients.problem(
                         ClientKey.of(identify(headers), headers.clientId()), connection, headers.forwarded()))
-                .map(ErrorStatuses::of);
+                .map(ErrorStatusMapper::of);
     }
 
     @Override
     public Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic) {
-        return rights.routeProblem(headers, connection.address(), topic).map(ErrorStatuses::of);
+        return rights.routeProblem(headers, connection.address(), topic).map(ErrorStatusMapper::of);
     }
 
     @Override
     public Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
         return quotas.of(() -> identify(headers))
                 .filter(quota -> !quota.admits(connection))
-                .map(quota -> ErrorStatuses.of(quota.reject(Quota.CONNECTIONS)));
+                .map(quota -> ErrorStatusMapper.of(quota.reject(Quota.CONNECTIONS)));
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
@@ -28,23 +28,22 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
 
     private final BrokerClientServer.Dependencies parts;
     private final RouteAndHeartbeatHandler localCalls;
-    private final ClientIdLimiter newClients;
+    private final ClientIdCountLimiter newClients;
     private final Function<ReplicaId, RelayConnection> links;
     private final ByteBudget heldBytes;
-    private final ConcurrentHashMap<ClientConnection, ConnectionCallDispatcher> lanes = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<ClientConnection, LeaderCallDispatcher> lanes = new ConcurrentHashMap<>();
 
     ClientCallRouter(
             BrokerClientServer.Dependencies parts,
             RouteAndHeartbeatHandler localCalls,
-            ClientIdLimiter newClients,
+            ClientIdCountLimiter newClients,
             Function<ReplicaId, RelayConnection> links) {
         this.parts = parts;
         this.localCalls = localCalls;
         this.newClients = newClients;
         this.links = links;
         this.heldBytes = new ByteBudget(parts.limits().heldBytesMax(), 0);
-        leadership()
-                .onChange(() -> timers().schedule(0, () -> lanes.values().forEach(ConnectionCallDispatcher::drain)));
+        leadership().onChange(() -> timers().schedule(0, () -> lanes.values().forEach(LeaderCallDispatcher::drain)));
     }
 
     @Override
@@ -55,7 +54,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             noteConsumer(call, identity, client);
             return;
         }
-        LeaderMethod method = parts.leaderCalls().get(call.method().bareName());
+        LeaderOnlyRpcMethod method = parts.leaderCalls().get(call.method().bareName());
         if (method == null) {
             call.reject(Code.UNSUPPORTED, call.method().bareName() + " is not supported by this version");
             return;
@@ -70,18 +69,19 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
                             client, connection, call.headers().forwarded()));
             if (problem.isPresent()) {
                 call.reject(
-                        ErrorStatuses.code(problem.get().code()), problem.get().text());
+                        ErrorStatusMapper.code(problem.get().code()),
+                        problem.get().text());
                 return;
             }
             newClients.arrived(client, connection);
         }
         Optional<UserQuota> quota = parts.quotas().of(() -> identity);
         if (quota.isPresent() && !quota.get().admits(connection)) {
-            BrokerError refusal = quota.get().reject(Quota.CONNECTIONS);
+            BrokerError rejection = quota.get().reject(Quota.CONNECTIONS);
             // Delay the rejection, because some clients retry immediately.
             timers().schedule(
                             UserQuotaRegistry.REJECT_DELAY_NANOS,
-                            () -> call.reject(ErrorStatuses.code(refusal.code()), refusal.text()));
+                            () -> call.reject(ErrorStatusMapper.code(rejection.code()), rejection.text()));
             return;
         }
         lane(connection).accept(call, identity, method);
@@ -106,12 +106,12 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         }
     }
 
-    private ConnectionCallDispatcher lane(ClientConnection connection) {
-        ConnectionCallDispatcher known = lanes.get(connection);
+    private LeaderCallDispatcher lane(ClientConnection connection) {
+        LeaderCallDispatcher known = lanes.get(connection);
         if (known != null) {
             return known;
         }
-        ConnectionCallDispatcher lane = lanes.computeIfAbsent(connection, c -> new ConnectionCallDispatcher(this));
+        LeaderCallDispatcher lane = lanes.computeIfAbsent(connection, c -> new LeaderCallDispatcher(this));
         // If two first calls race, the callback is registered twice, which is harmless.
         connection.onClosed(() -> {
             lanes.remove(connection, lane);
@@ -125,14 +125,14 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
      * that clients retry at another replica.
      */
     void portClosed() {
-        lanes.values().forEach(ConnectionCallDispatcher::leave);
+        lanes.values().forEach(LeaderCallDispatcher::leave);
     }
 
-    RelayStream relayTo(ReplicaId leader, ConnectionCallDispatcher lane) {
+    RelayStream relayTo(ReplicaId leader, LeaderCallDispatcher lane) {
         return new RelayStream(leader, lane, links.apply(leader), timers());
     }
 
-    Leadership leadership() {
+    LeadershipView leadership() {
         return parts.leadership();
     }
 

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.protocol.rocketmq.BrokerClientServer.Dependencies;
@@ -28,7 +28,7 @@ final class ClientLivenessReporter {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Leadership leadership;
+    private final LeadershipView leadership;
     private final ClientRegistry clients;
     private final Function<ReplicaId, RelayConnection> links;
     private final MonotonicScheduler timers;

@@ -1,11 +1,11 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import static io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse.NO_MESSAGE;
+import static io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse.NO_MESSAGE;
 
-import io.argosy.broker.leader.LeaderLayer;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
-import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 
@@ -14,8 +14,8 @@ final class ConsumerRpcMethods {
 
     private ConsumerRpcMethods() {}
 
-    static void register(LeaderMethodTable calls, LeaderLayer layer) {
-        DeliveryEncoder encoder = new DeliveryEncoder(layer.group());
+    static void register(LeaderMethodTable calls, LeaderWiring layer) {
+        DeliveredMessageEncoder encoder = new DeliveredMessageEncoder(layer.group());
         LeaseHandlers leases = new LeaseHandlers(layer.leases(), encoder, layer.clock());
         calls.row(MessagingServiceGrpc.getReceiveMessageMethod(), leases::receive, MessageFlow.OUT, NO_MESSAGE);
         calls.row(MessagingServiceGrpc.getAckMessageMethod(), leases::ack);

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import io.argosy.server.forwarding.BrokerGroupForwarder;
-import io.argosy.server.forwarding.BrokerGroupSelector;
+import io.argosy.server.forwarding.RequestOwnerGroupResolver;
 import io.argosy.server.rocketmq.IncomingCall;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.ClientRpcMethod;
@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * @param here handles all calls that are not forwarded
  */
 record CrossGroupCallRouter(
-        RouteSource routes, BrokerGroupForwarder onward, ForwardedProducerTracker passed, Consumer<IncomingCall> here)
+        RouteSource routes, BrokerGroupForwarder onward, DrainForwardedProducers passed, Consumer<IncomingCall> here)
         implements Consumer<IncomingCall> {
 
     @Override
@@ -35,7 +35,7 @@ record CrossGroupCallRouter(
         List<BrokerGroup> others = call.headers().forwarded() ? List.of() : routes.otherGroups();
         Optional<BrokerGroup> group = others.isEmpty()
                 ? Optional.empty()
-                : BrokerGroupSelector.of(call).named(others);
+                : RequestOwnerGroupResolver.of(call).named(others);
         if (group.isPresent()) {
             onward.forward(call, group.get());
         } else {
@@ -47,7 +47,7 @@ record CrossGroupCallRouter(
         Optional<BrokerGroup> group = routes.isLeaving() && mayGoElsewhere(call.headers())
                 ? substitute(
                         routes,
-                        BrokerGroupSelector.of(call).topic(),
+                        RequestOwnerGroupResolver.of(call).topic(),
                         call.headers().clientId())
                 : Optional.empty();
         if (group.isPresent()) {

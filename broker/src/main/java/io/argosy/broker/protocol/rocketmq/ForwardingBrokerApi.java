@@ -16,22 +16,22 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.ConsumerLocks.LockRequest;
-import io.argosy.broker.api.DeadLetterCopies.CopyRequest;
+import io.argosy.broker.api.ConsumerOffsetApi.GroupQueue;
+import io.argosy.broker.api.ConsumerOffsetApi.OffsetQuery;
+import io.argosy.broker.api.DeadLetterWriteApi.CopyRequest;
 import io.argosy.broker.api.DeliveredMessage;
 import io.argosy.broker.api.EmptyResult;
-import io.argosy.broker.api.GroupMembers.WatchRequest;
-import io.argosy.broker.api.GroupMembers.WatchResult;
-import io.argosy.broker.api.Offsets.GroupQueue;
-import io.argosy.broker.api.Offsets.OffsetQuery;
+import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
+import io.argosy.broker.api.GroupMembershipApi.WatchResult;
 import io.argosy.broker.api.Publisher.MessageResult;
 import io.argosy.broker.api.Publisher.SendRequest;
 import io.argosy.broker.api.Publisher.SendResult;
+import io.argosy.broker.api.PullByOffsetApi.PullMode;
+import io.argosy.broker.api.PullByOffsetApi.PullRequest;
+import io.argosy.broker.api.PullByOffsetApi.PullResult;
+import io.argosy.broker.api.QueueLockApi.LockRequest;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.api.QueueReads.PullMode;
-import io.argosy.broker.api.QueueReads.PullRequest;
-import io.argosy.broker.api.QueueReads.PullResult;
-import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
 import io.argosy.broker.protocol.remoting.BrokerApi;
 import io.argosy.broker.state.message.DeliveryMetadata;
 import io.argosy.proto.v1.BuryCopyRequest;
@@ -111,10 +111,12 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
                     entry.getUnknownFields().getField(REMOTING_FIELD).getVarintList();
             results.add(new MessageResult(
                     entry.getMessageIdBytes().asReadOnlyByteBuffer(),
-                    ErrorStatuses.error(entry.getStatus()),
+                    ErrorStatusMapper.error(entry.getStatus()),
                     location.isEmpty() ? UNKNOWN_QUEUE : location.get(0).intValue(),
                     entry.getOffset(),
-                    location.size() < 2 ? TopicNumbers.UNKNOWN : location.get(1).intValue(),
+                    location.size() < 2
+                            ? OffsetIdTopicNumbers.UNKNOWN
+                            : location.get(1).intValue(),
                     Optional.of(entry.getTransactionId()).filter(id -> !id.equals(entry.getMessageId())),
                     Optional.of(entry.getRecallHandle()).filter(handle -> !handle.isEmpty())));
         }
@@ -160,7 +162,7 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
                 default -> {}
             }
         }
-        return new PullResult(messages, nextOffset, ErrorStatuses.error(status));
+        return new PullResult(messages, nextOffset, ErrorStatusMapper.error(status));
     }
 
     /** Reads the offset and the store time from the system properties of a message, and skips all other fields. */
@@ -302,7 +304,7 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
     }
 
     private static <R> void end(Completion<R> completion, Status status, R result) {
-        ErrorStatuses.error(status).ifPresentOrElse(completion::reject, () -> completion.complete(result));
+        ErrorStatusMapper.error(status).ifPresentOrElse(completion::reject, () -> completion.complete(result));
     }
 
     private static MessageQueue queue(QueueName queue) {

@@ -2,9 +2,9 @@ package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.argosy.broker.leader.LeaderLayer;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import java.util.HashMap;
@@ -13,17 +13,17 @@ import java.util.Map;
 /**
  * The table of the gRPC methods that only the leader serves. A row holds the method's handler, the direction in which it
  * carries messages (for quotas), and the response that a client gets if there is no leader. The request determines the
- * broker group ({@link io.argosy.server.forwarding.BrokerGroupSelector}). The methods that every replica serves are in
+ * broker group ({@link io.argosy.server.forwarding.RequestOwnerGroupResolver}). The methods that every replica serves are in
  * {@link io.argosy.server.rocketmq.RouteAndHeartbeatHandler}.
  */
 public final class LeaderMethodTable {
 
-    private final Map<String, LeaderMethod> rows = new HashMap<>();
+    private final Map<String, LeaderOnlyRpcMethod> rows = new HashMap<>();
 
     private LeaderMethodTable() {}
 
     /** Returns the rows by bare method name. */
-    public static Map<String, LeaderMethod> of(LeaderLayer layer) {
+    public static Map<String, LeaderOnlyRpcMethod> of(LeaderWiring layer) {
         LeaderMethodTable calls = new LeaderMethodTable();
         ProducerRpcMethods.register(calls, layer);
         ConsumerRpcMethods.register(calls, layer);
@@ -40,7 +40,7 @@ public final class LeaderMethodTable {
             LeaderRpcHandler answers,
             MessageFlow messages,
             NoLeaderResponse withoutLeader) {
-        rows.put(String.valueOf(method.getBareMethodName()), new LeaderMethod(answers, messages, withoutLeader));
+        rows.put(String.valueOf(method.getBareMethodName()), new LeaderOnlyRpcMethod(answers, messages, withoutLeader));
     }
 
     @SuppressWarnings("unchecked") // The prototype is a request of the method.

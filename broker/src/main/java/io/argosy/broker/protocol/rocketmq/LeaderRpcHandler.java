@@ -28,8 +28,8 @@ public interface LeaderRpcHandler {
                 call.handle(context, parser.parseFrom(bytes), sink);
             } catch (InvalidProtocolBufferException e) {
                 sink.refuse(Code.BAD_REQUEST, "request cannot be parsed: " + e.getMessage());
-            } catch (BrokerError refusal) {
-                sink.reject(refusal);
+            } catch (BrokerError rejection) {
+                sink.reject(rejection);
             }
         };
     }

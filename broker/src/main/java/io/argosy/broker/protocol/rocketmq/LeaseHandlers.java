@@ -1,18 +1,18 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import static io.argosy.wire.protocol.LargeReceivePolicy.MESSAGES_MAX;
+import static io.argosy.wire.protocol.PushBatchSizePolicy.MESSAGES_MAX;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.EmptyResult;
-import io.argosy.broker.api.MessageLeases;
-import io.argosy.broker.api.MessageLeases.GroupTopic;
-import io.argosy.broker.api.MessageLeases.LeaseMode;
-import io.argosy.broker.api.MessageLeases.ReceiveRequest;
-import io.argosy.broker.api.MessageLeases.VisibilityChange;
-import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.api.ReceiveAndAckApi;
+import io.argosy.broker.api.ReceiveAndAckApi.GroupTopic;
+import io.argosy.broker.api.ReceiveAndAckApi.LeaseMode;
+import io.argosy.broker.api.ReceiveAndAckApi.ReceiveRequest;
+import io.argosy.broker.api.ReceiveAndAckApi.VisibilityChange;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
 import io.argosy.proto.v2.AckMessageEntry;
@@ -28,17 +28,17 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Resource;
 import io.argosy.wire.protocol.ConsumerFailureText;
-import io.argosy.wire.protocol.LargeReceivePolicy;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.ProtoTimes;
+import io.argosy.wire.protocol.PushBatchSizePolicy;
 import io.argosy.wire.protocol.Statuses;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.BitSet;
 import java.util.List;
 
-/** Translates the gRPC methods of push and simple consumers to {@link MessageLeases}. */
-public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, InstantSource clock) {
+/** Translates the gRPC methods of push and simple consumers to {@link ReceiveAndAckApi}. */
+public record LeaseHandlers(ReceiveAndAckApi leases, DeliveredMessageEncoder encoder, InstantSource clock) {
 
     /** The user agent of the Node.js client, which sends retry delays in seconds as if they were milliseconds. */
     private static final String NODE = "grpc-node-js";
@@ -47,19 +47,19 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
             ReceiveMessageResponse.newBuilder().setStatus(Statuses.OK).build().toByteString();
 
     public void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
-        int limit = LargeReceivePolicy.isRequested(request) ? MESSAGES_MAX : ConsumerFieldCodec.BATCH_MAX;
-        LeaseMode push = LeaseRenewal.isAnnounced(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
+        int limit = PushBatchSizePolicy.isRequested(request) ? MESSAGES_MAX : ReceiveAndPullFieldCodec.BATCH_MAX;
+        LeaseMode push = LeaseRenewalTerms.isAnnounced(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
         ReceiveRequest decoded = new ReceiveRequest(
                 source(request.getGroup(), request.getMessageQueue().getTopic()),
-                ConsumerFieldCodec.selector(request.getFilterExpression()),
-                ConsumerFieldCodec.batchSize(request.getBatchSize(), context, limit),
-                ConsumerFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
+                ReceiveAndPullFieldCodec.selector(request.getFilterExpression()),
+                ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, limit),
+                ReceiveAndPullFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 request.getAutoRenew() ? push : LeaseMode.TIMED,
-                ConsumerFieldCodec.duration(request.getInvisibleDuration()),
+                ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
                 request.getAttemptId());
         // Clients expect this order: status, messages, delivery timestamp.
         leases.receive(context, decoded, sink.streaming(messages -> {
-            List<ByteString> responses = ConsumerFieldCodec.responses(RECEIVE_OK, messages, encoder);
+            List<ByteString> responses = ReceiveAndPullFieldCodec.responses(RECEIVE_OK, messages, encoder);
             Timestamp now = ProtoTimes.toProto(Instant.ofEpochMilli(clock.millis()));
             responses.add(ReceiveMessageResponse.newBuilder()
                     .setDeliveryTimestamp(now)
@@ -103,7 +103,7 @@ public record LeaseHandlers(MessageLeases leases, DeliveryEncoder encoder, Insta
         VisibilityChange change = new VisibilityChange(
                 source(request.getGroup(), request.getTopic()),
                 request.getReceiptHandle(),
-                ConsumerFieldCodec.duration(request.getInvisibleDuration()),
+                ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
                 ConsumerFailureText.in(request),
                 context.userAgent().startsWith(NODE));
         Completion<String> completion = sink.unary(handle -> ChangeInvisibleDurationResponse.newBuilder()

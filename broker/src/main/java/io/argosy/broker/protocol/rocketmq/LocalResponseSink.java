@@ -10,11 +10,11 @@ import java.util.List;
 /** The response sink for a call whose client is connected directly to the leader. */
 final class LocalResponseSink implements ResponseSink {
 
-    private final ConnectionCallDispatcher lane;
+    private final LeaderCallDispatcher lane;
     private final Attempt attempt;
     private final List<Runnable> whenAbandoned = new ArrayList<>(1);
 
-    LocalResponseSink(ConnectionCallDispatcher lane, Attempt attempt) {
+    LocalResponseSink(LeaderCallDispatcher lane, Attempt attempt) {
         this.lane = lane;
         this.attempt = attempt;
     }

@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import static io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse.REPEAT;
-import static io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse.SEND_AGAIN;
+import static io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse.REPEAT;
+import static io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse.SEND_AGAIN;
 import static io.argosy.proto.v2.MessagingServiceGrpc.getSendMessageMethod;
 
 import io.argosy.broker.api.AtomicPublisher;
@@ -9,14 +9,14 @@ import io.argosy.broker.api.AtomicPublisher.AtomicSendRequest;
 import io.argosy.broker.api.AtomicPublisher.ConsumedMessage;
 import io.argosy.broker.api.AtomicPublisher.QueueOffset;
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.api.DelayedMessages;
-import io.argosy.broker.api.Transactions;
-import io.argosy.broker.api.Transactions.EndRequest;
-import io.argosy.broker.api.Transactions.Resolution;
-import io.argosy.broker.api.Transactions.TicketRange;
-import io.argosy.broker.api.Transactions.TransactionEnd;
-import io.argosy.broker.leader.LeaderLayer;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
+import io.argosy.broker.api.DelayedRecallApi;
+import io.argosy.broker.api.EndTransactionApi;
+import io.argosy.broker.api.EndTransactionApi.EndRequest;
+import io.argosy.broker.api.EndTransactionApi.Resolution;
+import io.argosy.broker.api.EndTransactionApi.TicketRange;
+import io.argosy.broker.api.EndTransactionApi.TransactionEnd;
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler.OfRequest;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.EndTransactionsRequest;
@@ -42,7 +42,7 @@ public final class ProducerRpcMethods {
 
     private ProducerRpcMethods() {}
 
-    static void register(LeaderMethodTable calls, LeaderLayer layer) {
+    static void register(LeaderMethodTable calls, LeaderWiring layer) {
         calls.rowOfBytes(getSendMessageMethod(), new SendHandler(layer.publisher()), MessageFlow.IN, SEND_AGAIN);
         calls.row(CallsGrpc.getSendTogetherMethod(), sendTogether(layer.atomicPublisher()), MessageFlow.IN, REPEAT);
         calls.row(MessagingServiceGrpc.getRecallMessageMethod(), recallMessage(layer.delayedMessages()));
@@ -73,7 +73,7 @@ public final class ProducerRpcMethods {
         return response.build();
     }
 
-    public static OfRequest<RecallMessageRequest> recallMessage(DelayedMessages messages) {
+    public static OfRequest<RecallMessageRequest> recallMessage(DelayedRecallApi messages) {
         return (context, request, sink) -> messages.recall(
                 context,
                 request.getRecallHandle(),
@@ -83,7 +83,7 @@ public final class ProducerRpcMethods {
                         .build()));
     }
 
-    public static OfRequest<EndTransactionRequest> endTransaction(Transactions transactions) {
+    public static OfRequest<EndTransactionRequest> endTransaction(EndTransactionApi transactions) {
         return (context, request, sink) -> transactions.end(
                 context,
                 new EndRequest(List.of(decode(request)), List.of(), ""),
@@ -92,7 +92,7 @@ public final class ProducerRpcMethods {
                         .build()));
     }
 
-    public static OfRequest<EndTransactionsRequest> endTransactions(Transactions transactions) {
+    public static OfRequest<EndTransactionsRequest> endTransactions(EndTransactionApi transactions) {
         return (context, request, sink) -> {
             List<TransactionEnd> ends = request.getEndsList().stream()
                     .map(ProducerRpcMethods::decode)
@@ -132,7 +132,7 @@ public final class ProducerRpcMethods {
     }
 
     private static Status status(Optional<BrokerError> error) {
-        return error.map(ErrorStatuses::of).orElse(Statuses.OK);
+        return error.map(ErrorStatusMapper::of).orElse(Statuses.OK);
     }
 
     /** Encodes a transaction status check as a command on the producer's telemetry stream. */

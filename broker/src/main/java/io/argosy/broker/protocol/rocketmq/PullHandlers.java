@@ -5,17 +5,17 @@ import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.ConsumerOffsetApi;
+import io.argosy.broker.api.ConsumerOffsetApi.GroupQueue;
+import io.argosy.broker.api.ConsumerOffsetApi.OffsetQuery;
+import io.argosy.broker.api.ConsumerOffsetApi.Position;
 import io.argosy.broker.api.EmptyResult;
-import io.argosy.broker.api.Offsets;
-import io.argosy.broker.api.Offsets.GroupQueue;
-import io.argosy.broker.api.Offsets.OffsetQuery;
-import io.argosy.broker.api.Offsets.Position;
+import io.argosy.broker.api.PullByOffsetApi;
+import io.argosy.broker.api.PullByOffsetApi.PullMode;
+import io.argosy.broker.api.PullByOffsetApi.PullRequest;
+import io.argosy.broker.api.PullByOffsetApi.PullResult;
 import io.argosy.broker.api.QueueName;
-import io.argosy.broker.api.QueueReads;
-import io.argosy.broker.api.QueueReads.PullMode;
-import io.argosy.broker.api.QueueReads.PullRequest;
-import io.argosy.broker.api.QueueReads.PullResult;
-import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.GetOffsetResponse;
 import io.argosy.proto.v2.MessageQueue;
@@ -29,8 +29,8 @@ import io.argosy.wire.protocol.Statuses;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Translates the gRPC methods of consumers that read by offset to {@link QueueReads} and {@link Offsets}. */
-public record PullHandlers(QueueReads reads, Offsets offsets, DeliveryEncoder encoder) {
+/** Translates the gRPC methods of consumers that read by offset to {@link PullByOffsetApi} and {@link ConsumerOffsetApi}. */
+public record PullHandlers(PullByOffsetApi reads, ConsumerOffsetApi offsets, DeliveredMessageEncoder encoder) {
 
     /** The unknown field that marks a request which a replica makes for a remoting consumer. */
     static final int REMOTING_FIELD = 1000;
@@ -42,18 +42,18 @@ public record PullHandlers(QueueReads reads, Offsets offsets, DeliveryEncoder en
                 request.getGroup().getName(),
                 queue(request.getMessageQueue()),
                 request.getOffset(),
-                ConsumerFieldCodec.selector(request.getFilterExpression()),
-                ConsumerFieldCodec.batchSize(request.getBatchSize(), context, ConsumerFieldCodec.BATCH_MAX),
-                ConsumerFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
+                ReceiveAndPullFieldCodec.selector(request.getFilterExpression()),
+                ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, ReceiveAndPullFieldCodec.BATCH_MAX),
+                ReceiveAndPullFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 isRemoting(request) ? PullMode.REMOTING_CONSUMER : mode);
         reads.pull(context, decoded, sink.streaming(this::responses));
     }
 
     private List<ByteString> responses(PullResult result) {
         PullMessageResponse.Builder response = PullMessageResponse.newBuilder();
-        response.setStatus(result.error().map(ErrorStatuses::of).orElse(Statuses.OK));
+        response.setStatus(result.error().map(ErrorStatusMapper::of).orElse(Statuses.OK));
         List<ByteString> responses =
-                ConsumerFieldCodec.responses(response.build().toByteString(), result.messages(), encoder);
+                ReceiveAndPullFieldCodec.responses(response.build().toByteString(), result.messages(), encoder);
         responses.add(
                 response.clear().setNextOffset(result.nextOffset()).build().toByteString());
         return responses;

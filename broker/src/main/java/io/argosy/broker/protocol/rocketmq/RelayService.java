@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.rocketmq;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.SerialRunner;
 import io.argosy.broker.leader.session.ClientRegistry;
@@ -65,18 +65,20 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     private static final int OVERHEAD_BYTES = 512;
 
     private final BrokerClientServer.Dependencies parts;
-    private final ClientRejectionCache refused;
+    private final ClientRejectionCache rejected;
     private final TransactionCheckDispatcher questions;
-    private final Leadership leadership;
+    private final LeadershipView leadership;
     private final ClientRegistry clients;
     private final MonotonicScheduler timers;
     private final ClientLimits limits;
     private final Set<InboundStream> streams = ConcurrentHashMap.newKeySet();
 
     RelayService(
-            BrokerClientServer.Dependencies parts, ClientRejectionCache refused, TransactionCheckDispatcher questions) {
+            BrokerClientServer.Dependencies parts,
+            ClientRejectionCache rejected,
+            TransactionCheckDispatcher questions) {
         this.parts = parts;
-        this.refused = refused;
+        this.rejected = rejected;
         this.questions = questions;
         this.leadership = parts.leadership();
         this.clients = parts.clients();
@@ -107,7 +109,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     }
 
     private void learn(RefusedClient client) {
-        refused.learn(
+        rejected.learn(
                 ClientKey.of(client.getUser(), client.getClientId()),
                 io.argosy.proto.v2.Status.newBuilder()
                         .setCodeValue(client.getCode())
@@ -264,7 +266,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 sink.notLeader();
                 return;
             }
-            LeaderMethod called = parts.leaderCalls().get(request.getMethod());
+            LeaderOnlyRpcMethod called = parts.leaderCalls().get(request.getMethod());
             if (called == null) {
                 // The two replicas run different versions.
                 sink.fail(Status.UNIMPLEMENTED.withDescription("the leader does not know " + request.getMethod()));
@@ -274,9 +276,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             String client = ClientKey.of(identity, caller.getClientId());
             if (!clients.touchAgain(client, this)) {
                 // The follower may run an older version that forwards calls of unauthenticated clients.
-                Optional<BrokerError> stranger = parts.rights().identityError(identity);
-                if (stranger.isPresent()) {
-                    sink.reject(stranger.get());
+                Optional<BrokerError> nonMember = parts.rights().identityError(identity);
+                if (nonMember.isPresent()) {
+                    sink.reject(nonMember.get());
                     return;
                 }
                 if (clients.touch(client, this)) {

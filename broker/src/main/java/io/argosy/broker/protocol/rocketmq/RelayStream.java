@@ -35,7 +35,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private static final int RESPONSE_WINDOW = 8;
 
     private final ReplicaId leader;
-    private final ConnectionCallDispatcher lane;
+    private final LeaderCallDispatcher lane;
     private final RelayConnection link;
     private final MonotonicScheduler timers;
 
@@ -56,7 +56,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
     private @Nullable CompletableFuture<Void> proof;
 
-    RelayStream(ReplicaId leader, ConnectionCallDispatcher lane, RelayConnection link, MonotonicScheduler timers) {
+    RelayStream(ReplicaId leader, LeaderCallDispatcher lane, RelayConnection link, MonotonicScheduler timers) {
         this.leader = leader;
         this.lane = lane;
         this.link = link;
@@ -168,7 +168,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         }
     }
 
-    /** Closes the stream, and returns its unanswered calls to the {@link ConnectionCallDispatcher} for a retry. */
+    /** Closes the stream, and returns its unanswered calls to the {@link LeaderCallDispatcher} for a retry. */
     void close(String reason) {
         ClientCall<RelayRequest, RelayResponse> started = call;
         end(Status.CANCELLED.withDescription(reason), true);

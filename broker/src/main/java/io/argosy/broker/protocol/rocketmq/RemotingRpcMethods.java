@@ -1,17 +1,17 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import static io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse.REPEAT;
+import static io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse.REPEAT;
 
-import io.argosy.broker.api.ConsumerLocks;
-import io.argosy.broker.api.ConsumerLocks.LockRequest;
-import io.argosy.broker.api.DeadLetterCopies;
-import io.argosy.broker.api.DeadLetterCopies.CopyRequest;
-import io.argosy.broker.api.GroupMembers;
-import io.argosy.broker.api.GroupMembers.WatchRequest;
+import io.argosy.broker.api.DeadLetterWriteApi;
+import io.argosy.broker.api.DeadLetterWriteApi.CopyRequest;
+import io.argosy.broker.api.GroupMembershipApi;
+import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
+import io.argosy.broker.api.QueueLockApi;
+import io.argosy.broker.api.QueueLockApi.LockRequest;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.api.TopicCreator;
-import io.argosy.broker.leader.LeaderLayer;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
 import io.argosy.proto.v1.BuryCopyRequest;
 import io.argosy.proto.v1.BuryCopyResponse;
 import io.argosy.proto.v1.ClassicGrpc;
@@ -34,7 +34,7 @@ public final class RemotingRpcMethods {
 
     private RemotingRpcMethods() {}
 
-    static void register(LeaderMethodTable calls, LeaderLayer layer) {
+    static void register(LeaderMethodTable calls, LeaderWiring layer) {
         calls.row(ClassicGrpc.getWatchMembersMethod(), watchMembers(layer.members()));
         calls.row(ClassicGrpc.getLockQueuesMethod(), lockQueues(layer.queueLocks()));
         calls.row(ClassicGrpc.getEnsureTopicMethod(), ensureTopic(layer.ensureTopic()));
@@ -42,7 +42,7 @@ public final class RemotingRpcMethods {
     }
 
     /** Returns the handler of WatchMembers. */
-    public static LeaderRpcHandler.OfRequest<WatchMembersRequest> watchMembers(GroupMembers members) {
+    public static LeaderRpcHandler.OfRequest<WatchMembersRequest> watchMembers(GroupMembershipApi members) {
         return (context, request, sink) -> members.watch(
                 context,
                 new WatchRequest(
@@ -65,7 +65,7 @@ public final class RemotingRpcMethods {
     }
 
     /** Returns the handler of LockQueues. */
-    public static LeaderRpcHandler.OfRequest<LockQueuesRequest> lockQueues(ConsumerLocks locks) {
+    public static LeaderRpcHandler.OfRequest<LockQueuesRequest> lockQueues(QueueLockApi locks) {
         return (context, request, sink) -> {
             List<QueueName> queues = request.getQueuesList().stream()
                     .map(queue -> new QueueName(queue.getTopic().getName(), queue.getQueueId()))
@@ -88,7 +88,7 @@ public final class RemotingRpcMethods {
     }
 
     /** Returns the handler of the BuryCopy RPC, which stores a copy of a message in a dead-letter queue. */
-    public static LeaderRpcHandler.OfRequest<BuryCopyRequest> buryCopy(DeadLetterCopies deadLetters) {
+    public static LeaderRpcHandler.OfRequest<BuryCopyRequest> buryCopy(DeadLetterWriteApi deadLetters) {
         BuryCopyResponse ok =
                 BuryCopyResponse.newBuilder().setStatus(Statuses.OK).build();
         return (context, request, sink) -> deadLetters.copy(

@@ -34,7 +34,7 @@ public interface ResponseSink extends PendingRequest {
 
     @Override
     default void reject(BrokerError error) {
-        refuse(ErrorStatuses.code(error.code()), error.text());
+        refuse(ErrorStatusMapper.code(error.code()), error.text());
     }
 
     /** Returns a completion that ends this call with the one response that the encoder builds from the result. */
@@ -44,6 +44,6 @@ public interface ResponseSink extends PendingRequest {
 
     /** Returns a completion that ends this call with the responses that the encoder builds from the result. */
     default <R> Completion<R> streaming(Function<R, List<ByteString>> encoder) {
-        return new EncodingCompletion<>(this, encoder);
+        return new GrpcResponseCallback<>(this, encoder);
     }
 }

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.MonotonicScheduler;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.server.rocketmq.IncomingCall;
@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A client call that is being routed to the leader. The call's {@link ConnectionCallDispatcher} guards the mutable fields. */
+/** A client call that is being routed to the leader. The call's {@link LeaderCallDispatcher} guards the mutable fields. */
 final class RoutedCall {
 
     /**
@@ -47,7 +47,7 @@ final class RoutedCall {
 
     final IncomingCall call;
     final CallContext context;
-    final LeaderMethod method;
+    final LeaderOnlyRpcMethod method;
     /** The call's position in the arrival order of its connection. */
     final long sequence;
 
@@ -79,7 +79,11 @@ final class RoutedCall {
     MonotonicScheduler.@Nullable Handle holdTimer;
 
     RoutedCall(
-            IncomingCall call, AuthenticationResult identity, LeaderMethod method, long sequence, long arrivalNanos) {
+            IncomingCall call,
+            AuthenticationResult identity,
+            LeaderOnlyRpcMethod method,
+            long sequence,
+            long arrivalNanos) {
         this.call = call;
         this.method = method;
         this.sequence = sequence;

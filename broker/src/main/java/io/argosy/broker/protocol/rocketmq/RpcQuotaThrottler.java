@@ -52,13 +52,13 @@ public final class RpcQuotaThrottler {
      * @param calls the methods by bare name
      * @param waitingBytesMax the limit on the total size of one user's throttled sends
      */
-    public static Map<String, LeaderMethod> of(
-            Map<String, LeaderMethod> calls,
+    public static Map<String, LeaderOnlyRpcMethod> of(
+            Map<String, LeaderOnlyRpcMethod> calls,
             UserQuotaRegistry quotas,
             MonotonicScheduler timers,
             long waitingBytesMax) {
         RpcQuotaThrottler limited = new RpcQuotaThrottler(quotas, timers, waitingBytesMax);
-        Map<String, LeaderMethod> all = new HashMap<>(calls);
+        Map<String, LeaderOnlyRpcMethod> all = new HashMap<>(calls);
         all.replaceAll((method, call) -> switch (call.messages()) {
             case NONE -> call;
             case IN, OUT -> call.with((context, request, sink) -> limited.throttle(call, context, request, sink));
@@ -66,11 +66,11 @@ public final class RpcQuotaThrottler {
         return all;
     }
 
-    private void throttle(LeaderMethod call, CallContext context, ByteString request, ResponseSink sink) {
+    private void throttle(LeaderOnlyRpcMethod call, CallContext context, ByteString request, ResponseSink sink) {
         Optional<UserQuota> quota = quotas.of(context);
         if (quota.isEmpty()) {
             call.handler().handle(context, request, sink);
-        } else if (call.messages() == LeaderMethod.MessageFlow.IN) {
+        } else if (call.messages() == LeaderOnlyRpcMethod.MessageFlow.IN) {
             throttleSend(quota.get(), call.handler(), context, request, sink);
         } else {
             fetch(quota.get(), call.handler(), context, request, sink);

@@ -54,7 +54,7 @@ final class SendResponseEncoder {
         for (int i = 0; i < count; i++) {
             MessageResult message = messages.get(i);
             statuses[i] = message.error().isPresent()
-                    ? ErrorStatuses.of(message.error().get()).toByteArray()
+                    ? ErrorStatusMapper.of(message.error().get()).toByteArray()
                     : OK;
             entryBytes[i] = entryBytes(message, statuses[i]) + (tellsQueues ? locationBytes(message) : 0);
             responseBytes += lengthDelimited(ENTRIES, entryBytes[i]);
@@ -148,7 +148,7 @@ final class SendResponseEncoder {
 
     private static Code code(MessageResult message) {
         return message.error().isPresent()
-                ? ErrorStatuses.code(message.error().get().code())
+                ? ErrorStatusMapper.code(message.error().get().code())
                 : Code.OK;
     }
 }

@@ -8,8 +8,8 @@ import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v1.TopicProducers;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
-import io.argosy.server.session.ProducerStreams;
 import io.argosy.server.session.TelemetryStreamHandler.OfferResult;
+import io.argosy.server.session.TransactionCheckStreams;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -46,12 +46,12 @@ public final class TransactionCheckDispatcher {
     /** The maximum number of topics in one report, because the leader looks for checks in each of them. */
     private static final int TOPICS_MAX = 10_000;
 
-    private final ProducerStreams producers;
+    private final TransactionCheckStreams producers;
     private final MonotonicScheduler timers;
     private final AtomicInteger turn = new AtomicInteger();
     private volatile Optional<TransactionCheckSource> source = Optional.empty();
 
-    public TransactionCheckDispatcher(ProducerStreams producers, MonotonicScheduler timers) {
+    public TransactionCheckDispatcher(TransactionCheckStreams producers, MonotonicScheduler timers) {
         this.producers = producers;
         this.timers = timers;
     }

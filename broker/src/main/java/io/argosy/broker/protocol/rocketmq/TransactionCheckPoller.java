@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.broker.leader.core.Leadership;
-import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ClientReportAck;
@@ -26,7 +26,7 @@ final class TransactionCheckPoller {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Leadership leadership;
+    private final LeadershipView leadership;
     private final TransactionCheckDispatcher questions;
     private final Function<ReplicaId, RelayConnection> links;
     private final MonotonicScheduler timers;
@@ -41,7 +41,7 @@ final class TransactionCheckPoller {
     private volatile boolean stopped;
 
     TransactionCheckPoller(
-            Leadership leadership,
+            LeadershipView leadership,
             TransactionCheckDispatcher questions,
             Function<ReplicaId, RelayConnection> links,
             MonotonicScheduler timers) {

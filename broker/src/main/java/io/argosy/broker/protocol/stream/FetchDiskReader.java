@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.stream;
 
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import java.util.Arrays;
@@ -23,7 +23,7 @@ final class FetchDiskReader {
      */
     static final int SHARED_RUNS_MAX = MultiQueueEntryCache.ENTRIES_MAX / 2;
 
-    private final List<MessageRun> runs;
+    private final List<ConsecutiveMessageRange> runs;
     private final MultiQueueEntryCache cache;
     private final Function<long[], List<LogEntry>> log;
 
@@ -33,7 +33,8 @@ final class FetchDiskReader {
     private int sharedRuns;
 
     /** @param log reads the entry at the first of the log indexes, and as many of the others as fit into the buffer */
-    FetchDiskReader(List<MessageRun> runs, MultiQueueEntryCache cache, Function<long[], List<LogEntry>> log) {
+    FetchDiskReader(
+            List<ConsecutiveMessageRange> runs, MultiQueueEntryCache cache, Function<long[], List<LogEntry>> log) {
         this.runs = runs;
         this.cache = cache;
         this.log = log;
@@ -47,7 +48,7 @@ final class FetchDiskReader {
      * @throws CorruptEntryException if the entry of the first run is corrupt
      */
     Optional<LogEntry> entryOf(int position) {
-        MessageRun run = runs.get(position);
+        ConsecutiveMessageRange run = runs.get(position);
         if (!run.sharesEntry()) {
             Optional<LogEntry> entry = load(position);
             bufferInUse = true;
@@ -94,7 +95,7 @@ final class FetchDiskReader {
         indexes[0] = runs.get(position).logIndex();
         int count = 1;
         int shared = sharedRuns;
-        for (MessageRun run : runs.subList(position + 1, runs.size())) {
+        for (ConsecutiveMessageRange run : runs.subList(position + 1, runs.size())) {
             if (run.sharesEntry() && ++shared > SHARED_RUNS_MAX) {
                 break;
             }

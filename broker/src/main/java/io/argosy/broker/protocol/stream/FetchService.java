@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.stream;
 
 import static java.util.concurrent.Executors.newFixedThreadPool;
 
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.state.queue.QueueAppendListener;
 import io.argosy.broker.state.topic.TopicCatalog;
@@ -43,7 +43,7 @@ public final class FetchService implements AutoCloseable {
 
     private static final int READY_BYTES_MIN = 32 << 10;
 
-    private final LeaderLayer layer;
+    private final LeaderWiring layer;
     private final Function<ClientHeaders, AuthenticationResult> identities;
     private final Supplier<Namespaces> namespaces;
     private final UserQuotaRegistry quotas;
@@ -68,7 +68,7 @@ public final class FetchService implements AutoCloseable {
      * @param threadName the prefix of the worker thread names
      */
     public FetchService(
-            LeaderLayer layer,
+            LeaderWiring layer,
             Function<ClientHeaders, AuthenticationResult> identities,
             Supplier<Namespaces> namespaces,
             UserQuotaRegistry quotas,
@@ -112,8 +112,8 @@ public final class FetchService implements AutoCloseable {
     }
 
     /** Returns the caller of a new stream. */
-    StreamCaller caller(ServerCall<?, ?> call, Metadata headers) {
-        return new StreamCaller(ClientHeaders.of(headers), identities, namespaces, ClientConnection.of(call));
+    StreamClientIdentity caller(ServerCall<?, ?> call, Metadata headers) {
+        return new StreamClientIdentity(ClientHeaders.of(headers), identities, namespaces, ClientConnection.of(call));
     }
 
     /** Ends all streams. Their clients open new ones, possibly at another replica. */
@@ -141,7 +141,7 @@ public final class FetchService implements AutoCloseable {
         return unreadBytes.get();
     }
 
-    LeaderLayer leading() {
+    LeaderWiring leading() {
         return layer;
     }
 

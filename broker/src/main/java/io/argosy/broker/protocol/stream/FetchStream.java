@@ -2,10 +2,10 @@ package io.argosy.broker.protocol.stream;
 
 import static io.argosy.broker.leader.quota.UserQuotaRegistry.REJECT_DELAY_NANOS;
 
-import io.argosy.broker.api.BatchReads;
-import io.argosy.broker.api.BatchReads.Bounds;
-import io.argosy.broker.api.BatchReads.Cursor;
-import io.argosy.broker.api.BatchReads.Lookup;
+import io.argosy.broker.api.BatchLocatorApi;
+import io.argosy.broker.api.BatchLocatorApi.Bounds;
+import io.argosy.broker.api.BatchLocatorApi.Cursor;
+import io.argosy.broker.api.BatchLocatorApi.Lookup;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.QueueName;
 import io.argosy.broker.leader.core.MonotonicScheduler;
@@ -13,8 +13,8 @@ import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
 import io.argosy.broker.log.MessageLog;
-import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.protocol.rocketmq.ErrorStatusMapper;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v2.Code;
@@ -73,8 +73,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     private final FetchService fetching;
     private final ServerCall<FetchRequest, OutboundFetchResponse> call;
-    private final StreamCaller caller;
-    private final BatchReads reads;
+    private final StreamClientIdentity caller;
+    private final BatchLocatorApi reads;
     private final MonotonicScheduler timers;
 
     // Guarded by this. gRPC's threads, the applier, timers and workers each hold the lock only briefly.
@@ -127,7 +127,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
     }
 
-    FetchStream(FetchService fetching, ServerCall<FetchRequest, OutboundFetchResponse> call, StreamCaller caller) {
+    FetchStream(
+            FetchService fetching, ServerCall<FetchRequest, OutboundFetchResponse> call, StreamClientIdentity caller) {
         this.fetching = fetching;
         this.call = call;
         this.caller = caller;
@@ -341,8 +342,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 return throttle(request, request.quota.get(), usedUp.get(), nowNanos);
             }
             return serve(request, cursor);
-        } catch (BrokerError refusal) {
-            return reject(request, ErrorStatuses.code(refusal.code()), refusal.text());
+        } catch (BrokerError rejection) {
+            return reject(request, ErrorStatusMapper.code(rejection.code()), rejection.text());
         } catch (StoreClosedException e) {
             return reject(request, Code.INTERNAL_ERROR, "the replica is stopping");
         } catch (RuntimeException e) {
@@ -440,7 +441,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     private boolean reject(Request request, Lookup lookup) {
         BrokerError error = lookup.error().orElseThrow();
-        return sendEmpty(request, ErrorStatuses.code(error.code()), error.text(), lookup.nextOffset(), lookup.bounds());
+        return sendEmpty(
+                request, ErrorStatusMapper.code(error.code()), error.text(), lookup.nextOffset(), lookup.bounds());
     }
 
     private boolean sendEmpty(Request request, Code code, String text, long nextOffset, Bounds bounds) {
@@ -450,14 +452,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     private boolean read(Request request, Cursor cursor, Lookup lookup, int bytesMax) {
         FetchRequest ask = request.ask;
-        List<MessageRun> runs = lookup.runs();
+        List<ConsecutiveMessageRange> runs = lookup.runs();
         MessageLog reader = fetching.leading().log();
         var answer = new OutboundFetchResponse.Builder(caller.fullName(ask.getTopic()), group(ask));
         FetchDiskReader disk = new FetchDiskReader(
                 runs, fetching.sharedEntries(), indexes -> reader.readScattered(indexes, fetching.readBuffer()));
         boolean fromDisk = false;
         while (answer.runs() < runs.size() && (answer.isEmpty() || answer.payloadBytes() < bytesMax)) {
-            MessageRun run = runs.get(answer.runs());
+            ConsecutiveMessageRange run = runs.get(answer.runs());
             Optional<LogEntry> entry = reader.cached(run.logIndex());
             if (entry.isEmpty() && onDisk) {
                 fromDisk = true;

@@ -1,15 +1,15 @@
 package io.argosy.broker.protocol.stream;
 
 import com.google.protobuf.CodedOutputStream;
-import io.argosy.broker.api.BatchReads.Bounds;
+import io.argosy.broker.api.BatchLocatorApi.Bounds;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.message.CompactBatchExpander;
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.proto.v1.FetchResponse;
 import io.argosy.proto.v1.Run;
 import io.argosy.proto.v2.Code;
@@ -95,7 +95,7 @@ final class OutboundFetchResponse {
          * Adds a run of consecutive messages, unless it would take the payload past the size limit. The first run is
          * always added.
          */
-        boolean add(MessageRun run, LogEntry stored, int bytesMax) {
+        boolean add(ConsecutiveMessageRange run, LogEntry stored, int bytesMax) {
             if (Command.kindOf(stored.payload()) == Command.Kind.PUBLISH_MULTI) {
                 PublishMultiQueue.Part part = PublishMultiQueue.partWith(stored.payload(), run.firstOrdinal());
                 if (!fits(part.batch().sizeBytes(), bytesMax)) {
@@ -132,7 +132,7 @@ final class OutboundFetchResponse {
             return isEmpty() || payloadBytes + bytes <= bytesMax;
         }
 
-        private void append(MessageRun run, LogEntry entry, int firstOrdinal) {
+        private void append(ConsecutiveMessageRange run, LogEntry entry, int firstOrdinal) {
             int fieldsBytes = CodedOutputStream.computeUInt64Size(Run.BASE_OFFSET_FIELD_NUMBER, run.baseOffset())
                     + CodedOutputStream.computeUInt32Size(Run.FIRST_ORDINAL_FIELD_NUMBER, firstOrdinal)
                     + CodedOutputStream.computeUInt32Size(Run.COUNT_FIELD_NUMBER, run.count())
@@ -165,10 +165,10 @@ final class OutboundFetchResponse {
         }
 
         /** Converts the entry to a format that clients can decode: a command that stores the messages of one queue. */
-        private LogEntry readable(MessageRun run, LogEntry entry) {
+        private LogEntry readable(ConsecutiveMessageRange run, LogEntry entry) {
             ByteBuffer payload = entry.payload();
             if (Command.kindOf(payload) == Command.Kind.RELEASE_COMPACT) {
-                ByteBuffer batch = EnqueuePendingCompact.decode(payload).batch().withoutTimes();
+                ByteBuffer batch = ReleasePendingBatch.decode(payload).batch().withoutTimes();
                 return withPayload(entry, batch);
             }
             if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT
@@ -187,7 +187,7 @@ final class OutboundFetchResponse {
          * Expands a compact batch into single messages, because clients do not read message groups from compact
          * batches.
          */
-        private PublishBatch singly(MessageRun run, CompactBatch batch) {
+        private PublishBatch singly(ConsecutiveMessageRange run, CompactBatch batch) {
             // The leader has verified that the bodies can be decompressed.
             CompactBatchExpander expansion =
                     new CompactBatchExpander(batch, batch.openBodies().orElseThrow(), topic);

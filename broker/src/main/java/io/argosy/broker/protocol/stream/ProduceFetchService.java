@@ -1,11 +1,11 @@
 package io.argosy.broker.protocol.stream;
 
 import static io.argosy.proto.v1.BulkGrpc.getFetchMethod;
-import static io.argosy.wire.bulk.BulkRpcDescriptors.PRODUCE_SERVER;
+import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.PRODUCE_SERVER;
 
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.MonotonicScheduler;
-import io.argosy.broker.protocol.rocketmq.StreamService;
+import io.argosy.broker.protocol.rocketmq.LongLivedStreamService;
 import io.argosy.broker.protocol.stream.OutboundFetchResponse.Marshaller;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.FetchRequest;
@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /** The gRPC service for Produce and Fetch streams. It also holds the state that all Produce streams share. */
-public final class ProduceFetchService implements StreamService {
+public final class ProduceFetchService implements LongLivedStreamService {
 
     private static final MethodDescriptor<FetchRequest, OutboundFetchResponse> FETCH = getFetchMethod().toBuilder(
                     getFetchMethod().getRequestMarshaller(), new Marshaller())
@@ -34,7 +34,7 @@ public final class ProduceFetchService implements StreamService {
     private static final int SLOWED_PARTS = 8;
 
     private final FetchService fetching;
-    private final LeaderLayer layer;
+    private final LeaderWiring layer;
 
     private final Supplier<List<Replica>> replicas;
 

@@ -5,15 +5,15 @@ import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.ErrorCode;
 import io.argosy.broker.api.PendingRequest;
-import io.argosy.broker.leader.LeaderLayer;
-import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.SerialRunner;
 import io.argosy.broker.leader.quota.TrafficDirection;
 import io.argosy.broker.leader.quota.UserQuota;
 import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
-import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
+import io.argosy.broker.protocol.rocketmq.ErrorStatusMapper;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceResponse;
@@ -47,7 +47,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private static final Logger log = LoggerFactory.getLogger(ProduceStream.class);
 
     private final ServerCall<InboundProduceRequest, ProduceResponse> call;
-    private final StreamCaller caller;
+    private final StreamClientIdentity caller;
     /**
      * The user whose memory limit this stream's requests count against. It is determined once, because the caller's
      * identity changes if its key is revoked.
@@ -55,7 +55,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private final String chargedUser;
 
     private final ProduceFetchService service;
-    private final LeaderLayer layer;
+    private final LeaderWiring layer;
     private final UserQuotaRegistry quotas;
     private final SerialRunner steps = new SerialRunner(this, this::nextStep);
 
@@ -97,9 +97,9 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     ProduceStream(
             ServerCall<InboundProduceRequest, ProduceResponse> call,
-            StreamCaller caller,
+            StreamClientIdentity caller,
             ProduceFetchService service,
-            LeaderLayer layer,
+            LeaderWiring layer,
             UserQuotaRegistry quotas) {
         this.call = call;
         this.caller = caller;
@@ -151,7 +151,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     /** Rejects all batches of a request that exceeds a memory limit. */
     private void rejectNow(Request request, BrokerError why) {
         for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
-            add(request, errorOutcome(request, ordinal, ErrorStatuses.code(why.code()), why.text(), ""));
+            add(request, errorOutcome(request, ordinal, ErrorStatusMapper.code(why.code()), why.text(), ""));
         }
         call.sendMessage(request.outcomes.build());
         call.request(1);
@@ -402,7 +402,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
         @Override
         public void reject(BrokerError error) {
-            respond(request, errorOutcome(request, ordinal, ErrorStatuses.code(error.code()), error.text(), ""));
+            respond(request, errorOutcome(request, ordinal, ErrorStatusMapper.code(error.code()), error.text(), ""));
         }
 
         @Override

@@ -3,9 +3,9 @@ package io.argosy.broker.state.audit;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.store.CommandApplier;
-import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -50,7 +50,7 @@ public final class AuditLog implements CommandApplier {
      */
     public record AuditEvent(long number, long millis, ByteBuffer note, Optional<ByteBuffer> outcome) {}
 
-    private final PendingWrites rows = new PendingWrites(Family.META);
+    private final StoreWriteBuffer rows = new StoreWriteBuffer(Family.META);
     /**
      * The audit event numbers in each bucket, oldest first. A bucket is a category of events with its own retention
      * limit.

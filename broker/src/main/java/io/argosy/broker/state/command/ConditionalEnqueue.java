@@ -260,7 +260,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     public static ByteBuffer publishPayload(ByteBuffer payload) {
         Kind kind = Command.kindOf(payload);
         if (kind == Kind.RELEASE_COMPACT) {
-            return EnqueuePendingCompact.decode(payload).batch().bytes();
+            return ReleasePendingBatch.decode(payload).batch().bytes();
         }
         return kind == Kind.RELEASE ? messages(payload) : payload;
     }

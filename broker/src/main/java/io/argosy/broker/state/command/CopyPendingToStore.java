@@ -25,7 +25,7 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
      * A copy of a whole compact batch of pending messages (a HOLD_COMPACT entry). Copied individually, small messages
      * would take several times the space that the trim frees.
      */
-    public record Batch(long logIndex, StorePendingCompact hold) {}
+    public record Batch(long logIndex, StorePendingBatch hold) {}
 
     public CopyPendingToStore {
         messages = List.copyOf(messages);
@@ -78,7 +78,7 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
             }
             List<Batch> batches = new ArrayList<>();
             for (int left = rest.getInt(); left > 0; left--) {
-                batches.add(new Batch(rest.getLong(), StorePendingCompact.decode(sized(rest))));
+                batches.add(new Batch(rest.getLong(), StorePendingBatch.decode(sized(rest))));
             }
             if (rest.hasRemaining()) {
                 throw new IllegalArgumentException("KEEP command with " + rest.remaining() + " bytes too many");

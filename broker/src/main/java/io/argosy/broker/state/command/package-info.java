@@ -39,7 +39,7 @@
  * name                         2 + n
  * </pre>
  *
- * DELETED_TOPIC and DELETED_GROUP ({@link io.argosy.broker.state.command.ResolveDeletion}), from feature level 9 on:
+ * DELETED_TOPIC and DELETED_GROUP ({@link io.argosy.broker.state.command.RestoreOrPurgeDeleted}), from feature level 9 on:
  *
  * <pre>
  * id                   10          4
@@ -62,7 +62,7 @@
  * level                10          4
  * </pre>
  *
- * CREATE_TOPIC of version 3 ({@link io.argosy.broker.state.command.ExtendTopicToGroup}), from feature level 9 on:
+ * CREATE_TOPIC of version 3 ({@link io.argosy.broker.state.command.ExtendTopicToBrokerGroup}), from feature level 9 on:
  *
  * <pre>
  * name                 10      2 + n
@@ -78,7 +78,7 @@
  * settings                            {@link io.argosy.broker.state.command.TopicSettings}; absent: unchanged
  * </pre>
  *
- * CONFIGURE ({@link io.argosy.broker.state.command.ConfigureBrokerGroup}), from feature level 9 on:
+ * CONFIGURE ({@link io.argosy.broker.state.command.SetBrokerGroupStage}), from feature level 9 on:
  *
  * <pre>
  * subject              10          1  2: the broker group
@@ -134,7 +134,7 @@
  * settings                     1 + n  count, then the changed {@link io.argosy.broker.state.command.ConsumerGroupSettings}
  * </pre>
  *
- * HOLD ({@link io.argosy.broker.state.command.StorePending}):
+ * HOLD ({@link io.argosy.broker.state.command.StorePendingMessages}):
  *
  * <pre>
  * count                10          2
@@ -160,7 +160,7 @@
  * batches                             each: log index (8), length (4), the HOLD_COMPACT command of that entry
  * </pre>
  *
- * HOLD_COMPACT ({@link io.argosy.broker.state.command.StorePendingCompact}), from feature level 9 on:
+ * HOLD_COMPACT ({@link io.argosy.broker.state.command.StorePendingBatch}), from feature level 9 on:
  *
  * <pre>
  * user                 10      2 + n  the sender
@@ -168,7 +168,7 @@
  * messages                            a compact batch with delivery times
  * </pre>
  *
- * RELEASE_COMPACT ({@link io.argosy.broker.state.command.EnqueuePendingCompact}), from feature level 9 on:
+ * RELEASE_COMPACT ({@link io.argosy.broker.state.command.ReleasePendingBatch}), from feature level 9 on:
  *
  * <pre>
  * ticket               10          8  the ticket of the first message
@@ -182,7 +182,7 @@
  * batches              12             each: messages (2), length (4), a compact batch of version 1
  * </pre>
  *
- * KEEP_FILTERS ({@link io.argosy.broker.state.command.RetainFilters}):
+ * KEEP_FILTERS ({@link io.argosy.broker.state.command.StoreConsumerFilters}):
  *
  * <pre>
  * group                10      2 + n
@@ -191,7 +191,7 @@
  * filters                            each: last used (8; 0: remove), 1 if SQL92 (1), expression (2 + n)
  * </pre>
  *
- * RECORD_CONSUMERS ({@link io.argosy.broker.state.command.RecordConsumers}), from feature level 14 on:
+ * RECORD_CONSUMERS ({@link io.argosy.broker.state.command.UpdateConsumerMetadata}), from feature level 14 on:
  *
  * <pre>
  * count                10          2

@@ -1,6 +1,6 @@
 package io.argosy.broker.state.filter;
 
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.name.MessageAttributeRules;
 import java.util.List;
@@ -141,7 +141,7 @@ public final class MessageFilter {
         return false;
     }
 
-    public boolean matches(MessageScanner message) {
+    public boolean matches(ProtoMessageValidator message) {
         if (isAll()) {
             return true;
         }
@@ -151,11 +151,11 @@ public final class MessageFilter {
             }
         }
         return condition.isPresent()
-                ? holds(condition.get(), FilterProperties.of(message))
+                ? holds(condition.get(), MessagePropertyLookup.of(message))
                 : message.tag().filter(tags::contains).isPresent();
     }
 
-    static boolean holds(SqlNode condition, FilterProperties message) {
+    static boolean holds(SqlNode condition, MessagePropertyLookup message) {
         return condition.evaluate(message) instanceof Boolean truth && truth;
     }
 

@@ -20,7 +20,7 @@ sealed interface SqlNode {
     /** The maximum length of a string that is parsed as a number, because parsing takes quadratic time. */
     int NUMBER_CHARACTERS_MAX = 400;
 
-    Object evaluate(FilterProperties message);
+    Object evaluate(MessagePropertyLookup message);
 
     /** Returns whether this node is syntactically a boolean expression. */
     default boolean isBoolean() {
@@ -29,7 +29,7 @@ sealed interface SqlNode {
 
     record Constant(Object value) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             return value;
         }
 
@@ -41,7 +41,7 @@ sealed interface SqlNode {
 
     record Property(String name) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             Optional<String> value = message.get(name);
             return value.isPresent() ? value.get() : Unknown.UNKNOWN;
         }
@@ -57,14 +57,14 @@ sealed interface SqlNode {
      */
     record Cast(Property property) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             return property.evaluate(message) == Unknown.UNKNOWN ? Unknown.UNKNOWN : (Object) false;
         }
     }
 
     record Negative(SqlNode operand) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             return operand.evaluate(message) instanceof BigDecimal number ? number.negate() : Unknown.UNKNOWN;
         }
 
@@ -76,7 +76,7 @@ sealed interface SqlNode {
 
     record Not(SqlNode operand) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             Object value = operand.evaluate(message);
             return value instanceof Boolean truth ? (Object) !truth : Unknown.UNKNOWN;
         }
@@ -84,14 +84,14 @@ sealed interface SqlNode {
 
     record And(SqlNode left, SqlNode right) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             return combine(left, right, false, message);
         }
     }
 
     record Or(SqlNode left, SqlNode right) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             return combine(left, right, true, message);
         }
     }
@@ -101,7 +101,7 @@ sealed interface SqlNode {
      *
      * @param decisive the operand value that determines the result even if the other operand is unknown
      */
-    private static Object combine(SqlNode left, SqlNode right, boolean decisive, FilterProperties message) {
+    private static Object combine(SqlNode left, SqlNode right, boolean decisive, MessagePropertyLookup message) {
         Object first = left.evaluate(message);
         if (first.equals(decisive)) {
             return decisive;
@@ -115,7 +115,7 @@ sealed interface SqlNode {
 
     record IsNull(SqlNode operand) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             return operand.evaluate(message) == Unknown.UNKNOWN;
         }
     }
@@ -123,7 +123,7 @@ sealed interface SqlNode {
     /** The equality operator. It is symmetric, unlike in Apache RocketMQ's broker. */
     record Equal(SqlNode left, SqlNode right) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             Object first = left.evaluate(message);
             Object second = right.evaluate(message);
             if (first == Unknown.UNKNOWN || second == Unknown.UNKNOWN) {
@@ -153,7 +153,7 @@ sealed interface SqlNode {
 
     record Comparison(SqlNode left, ComparisonOperator order, SqlNode right) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             Object first = left.evaluate(message);
             if (first == Unknown.UNKNOWN) {
                 return first;
@@ -172,7 +172,7 @@ sealed interface SqlNode {
 
     record In(Property property, Set<String> texts, boolean negated) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             Object value = property.evaluate(message);
             return value instanceof String text ? (Object) (texts.contains(text) != negated) : Unknown.UNKNOWN;
         }
@@ -198,7 +198,7 @@ sealed interface SqlNode {
      */
     record SubstringMatch(SqlNode left, SubstringOperator part, String text, boolean negated) implements SqlNode {
         @Override
-        public Object evaluate(FilterProperties message) {
+        public Object evaluate(MessagePropertyLookup message) {
             return !text.isEmpty()
                     && left.evaluate(message) instanceof String whole
                     && part.holds(whole, text) != negated;

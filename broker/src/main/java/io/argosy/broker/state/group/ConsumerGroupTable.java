@@ -7,16 +7,16 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue.LeasedMessage;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
-import io.argosy.broker.state.command.ExtendTopicToGroup.Subscriber;
-import io.argosy.broker.state.command.ResolveDeletion;
-import io.argosy.broker.state.command.RetainFilters;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup.Subscriber;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.SettingsTimestamp;
+import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.command.UndoWindow.Result;
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredGroup;
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredQueue;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
@@ -174,12 +174,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         switch (Command.kindOf(payload)) {
             case DELETE_GROUP -> delete(DeleteConsumerGroup.decode(payload));
             case DELETED_GROUP -> {
-                return resolveDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
+                return resolveDeletion(RestoreOrPurgeDeleted.decode(payload), entryTimeMillis);
             }
             case FORGET_TOPIC -> forget(DeleteTopicProgress.decode(payload));
             case CONFIGURE_GROUP -> configure(ConfigureConsumerGroup.decode(payload), entryTimeMillis);
-            case KEEP_FILTERS -> keep(RetainFilters.decode(payload));
-            default -> apply(ConsumeCommand.decode(payload), entryTimeMillis);
+            case KEEP_FILTERS -> keep(StoreConsumerFilters.decode(payload));
+            default -> apply(UpdateConsumerProgress.decode(payload), entryTimeMillis);
         }
         return NO_RESULT;
     }
@@ -241,8 +241,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             List<QueueChange> changes = IntStream.range(0, queueCount)
                     .mapToObj(queueId -> new QueueChange(new GroupQueueKey(reader.group(), topicId, queueId), start))
                     .toList();
-            apply(new ConsumeCommand(entryTimeMillis, List.of(reader.group()), changes), entryTimeMillis);
-            keep(new RetainFilters(entryTimeMillis, reader.group(), topicId, reader.filters()));
+            apply(new UpdateConsumerProgress(entryTimeMillis, List.of(reader.group()), changes), entryTimeMillis);
+            keep(new StoreConsumerFilters(entryTimeMillis, reader.group(), topicId, reader.filters()));
         }
     }
 
@@ -275,7 +275,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return topicsOf(name).containsKey(topicId);
     }
 
-    private synchronized void keep(RetainFilters command) {
+    private synchronized void keep(StoreConsumerFilters command) {
         Group group = groups.get(command.group());
         if (group != null && topicExists.test(command.topicId())) {
             List<RetainedFilter> changed = RetainedFilterMerger.merge(
@@ -390,7 +390,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         unwritten.add(group);
     }
 
-    private synchronized Result resolveDeletion(ResolveDeletion command, long entryTimeMillis) {
+    private synchronized Result resolveDeletion(RestoreOrPurgeDeleted command, long entryTimeMillis) {
         Group group = softDeleted.get(command.id());
         Group other = groups.get(command.name());
         if (group == null) {
@@ -475,7 +475,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         group.refiltered.remove(topicId);
     }
 
-    synchronized void apply(ConsumeCommand command, long entryTimeMillis) {
+    synchronized void apply(UpdateConsumerProgress command, long entryTimeMillis) {
         for (String name : command.groups()) {
             if (!groups.containsKey(name)) {
                 create(name, entryTimeMillis);
@@ -688,15 +688,15 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     /** Returns up to {@code max} negatively acknowledged messages of the group in the matching topics. */
     public synchronized List<NackedMessage> nacked(String name, IntPredicate ofTopic, int max) {
-        List<NackedMessage> refused = new ArrayList<>();
+        List<NackedMessage> rejected = new ArrayList<>();
         topicsOf(name).entrySet().stream()
                 .filter(topic -> topicShown.test(topic.getKey()) && ofTopic.test(topic.getKey()))
                 .flatMap(topic -> topic.getValue().values().stream())
                 .forEach(queue -> queue.progress.leases().values().stream()
                         .filter(lease -> !lease.failure().isEmpty())
-                        .limit(max - refused.size())
-                        .forEach(lease -> refused.add(new NackedMessage(queue.key.topicId(), lease.failure()))));
-        return refused;
+                        .limit(max - rejected.size())
+                        .forEach(lease -> rejected.add(new NackedMessage(queue.key.topicId(), lease.failure()))));
+        return rejected;
     }
 
     @Override

@@ -3,8 +3,8 @@ package io.argosy.broker.state.group;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
-import io.argosy.broker.state.command.RetainFilters;
 import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.io.ByteArrayOutputStream;
@@ -39,7 +39,7 @@ import java.util.function.BiConsumer;
  *                                                                  version 2: then lowest valid receipt handle nonce (8)
  * progress  groupId (4) topicId (4) queueId (4) 1 chunkNumber (8)  acked bitmap, 64 words: offsets above base only
  * progress  groupId (4) topicId (4) queueId (4) 2 blockNumber (8)  leases of 256 offsets, see {@link #encodeLeases}
- * progress  groupId (4) topicId (4) -1 (4) 3                       filters of the group in the topic, see {@link RetainFilters}
+ * progress  groupId (4) topicId (4) -1 (4) 3                       filters of the group in the topic, see {@link StoreConsumerFilters}
  * </pre>
  */
 final class ConsumerProgressStore {
@@ -227,7 +227,7 @@ final class ConsumerProgressStore {
             StoredQueue queue = new StoredQueue(fields.getInt(), fields.getInt(), fields.getInt());
             byte part = fields.get();
             if (part == FILTERS) {
-                filters.accept(queue.topicId(), RetainFilters.decodeList(ByteBuffer.wrap(value)));
+                filters.accept(queue.topicId(), StoreConsumerFilters.decodeList(ByteBuffer.wrap(value)));
                 return true;
             }
             QueueProgress progress = loaded.computeIfAbsent(queue, absent -> new QueueProgress());
@@ -290,7 +290,7 @@ final class ConsumerProgressStore {
         if (filters.isEmpty()) {
             batch.delete(Family.PROGRESS, key);
         } else {
-            batch.put(Family.PROGRESS, key, RetainFilters.encode(filters));
+            batch.put(Family.PROGRESS, key, StoreConsumerFilters.encode(filters));
         }
     }
 

@@ -4,7 +4,7 @@
  * same on every replica, and only the applier thread writes it. The leader's decisions that are not yet replicated are
  * in {@code io.argosy.broker.leader.consume}.
  *
- * <p>{@link io.argosy.broker.state.group.ConsumeCommand} specifies the layout of the CONSUME command.
+ * <p>{@link io.argosy.broker.state.group.UpdateConsumerProgress} specifies the layout of the CONSUME command.
  */
 @NullMarked
 package io.argosy.broker.state.group;

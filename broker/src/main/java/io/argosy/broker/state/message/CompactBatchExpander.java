@@ -3,7 +3,7 @@ package io.argosy.broker.state.message;
 import com.google.protobuf.CodedOutputStream;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -77,7 +77,11 @@ public final class CompactBatchExpander {
      * message.
      */
     public long sizeBytes() {
-        long each = (long) TAGS_BYTES + topic.length + MessageIds.LENGTH + common.length + (delayed ? TIME_BYTES : 0);
+        long each = (long) TAGS_BYTES
+                + topic.length
+                + MessageIdFormatter.LENGTH
+                + common.length
+                + (delayed ? TIME_BYTES : 0);
         return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
     }
 
@@ -87,7 +91,7 @@ public final class CompactBatchExpander {
         CodedOutputStream out = CodedOutputStream.newInstance(written);
         out.writeEnum(BODY_ENCODING, ENCODING_IDENTITY);
         out.writeEnum(MESSAGE_TYPE, type());
-        ProtoFields.writeTime(out, BORN_TIMESTAMP, batch.bornMillis());
+        ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP, batch.bornMillis());
         out.writeByteArray(BORN_HOST, host);
         out.writeInt32(QUEUE_ID, batch.queueId());
         return Arrays.copyOf(written, out.getTotalBytesWritten());
@@ -95,9 +99,9 @@ public final class CompactBatchExpander {
 
     private int type() {
         if (batch.isPending()) {
-            return delayed ? MessageScanner.TYPE_DELAY : MessageScanner.TYPE_TRANSACTION;
+            return delayed ? ProtoMessageValidator.TYPE_DELAY : ProtoMessageValidator.TYPE_TRANSACTION;
         }
-        return batch.hasGroups() ? MessageScanner.TYPE_FIFO : MessageScanner.TYPE_NORMAL;
+        return batch.hasGroups() ? ProtoMessageValidator.TYPE_FIFO : ProtoMessageValidator.TYPE_NORMAL;
     }
 
     /**
@@ -119,30 +123,33 @@ public final class CompactBatchExpander {
         int systemBytes = cursor.systemLength()
                 + CodedOutputStream.computeTagSize(MESSAGE_ID)
                 + 1
-                + MessageIds.LENGTH
+                + MessageIdFormatter.LENGTH
                 + common.length
-                + (delayed ? ProtoFields.size(DELIVERY_TIMESTAMP, ProtoFields.timeBytes(batch.dueMillis(ordinal))) : 0);
-        int size = ProtoFields.size(TOPIC, topicBytes)
+                + (delayed
+                        ? ProtoFieldWriter.size(
+                                DELIVERY_TIMESTAMP, ProtoFieldWriter.timeBytes(batch.dueMillis(ordinal)))
+                        : 0);
+        int size = ProtoFieldWriter.size(TOPIC, topicBytes)
                 + cursor.propertiesLength()
-                + ProtoFields.size(SYSTEM_PROPERTIES, systemBytes)
-                + ProtoFields.size(BODY, cursor.bodyLength());
+                + ProtoFieldWriter.size(SYSTEM_PROPERTIES, systemBytes)
+                + ProtoFieldWriter.size(BODY, cursor.bodyLength());
         byte[] message = new byte[size];
         CodedOutputStream out = CodedOutputStream.newInstance(message);
         try {
-            ProtoFields.begin(out, TOPIC, topicBytes);
+            ProtoFieldWriter.begin(out, TOPIC, topicBytes);
             out.writeByteArray(RESOURCE_NAME, topic);
-            ProtoFields.copy(bytes, cursor.propertiesPosition(), cursor.propertiesLength(), out);
-            ProtoFields.begin(out, SYSTEM_PROPERTIES, systemBytes);
-            ProtoFields.copy(bytes, cursor.systemPosition(), cursor.systemLength(), out);
-            byte[] id = new byte[MessageIds.LENGTH];
+            ProtoFieldWriter.copy(bytes, cursor.propertiesPosition(), cursor.propertiesLength(), out);
+            ProtoFieldWriter.begin(out, SYSTEM_PROPERTIES, systemBytes);
+            ProtoFieldWriter.copy(bytes, cursor.systemPosition(), cursor.systemLength(), out);
+            byte[] id = new byte[MessageIdFormatter.LENGTH];
             batch.writeMessageId(ordinal, id, 0);
             out.writeByteArray(MESSAGE_ID, id);
             out.writeRawBytes(common);
             if (delayed) {
-                ProtoFields.writeTime(out, DELIVERY_TIMESTAMP, batch.dueMillis(ordinal));
+                ProtoFieldWriter.writeTime(out, DELIVERY_TIMESTAMP, batch.dueMillis(ordinal));
             }
-            ProtoFields.begin(out, BODY, cursor.bodyLength());
-            ProtoFields.copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);
+            ProtoFieldWriter.begin(out, BODY, cursor.bodyLength());
+            ProtoFieldWriter.copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);
             out.checkNoSpaceLeft();
         } catch (IOException e) {
             throw new UncheckedIOException(e); // unreachable: the array has the exact size

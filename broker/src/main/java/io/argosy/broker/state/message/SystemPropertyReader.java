@@ -1,17 +1,17 @@
 package io.argosy.broker.state.message;
 
-import io.argosy.broker.state.message.MessageScanner.RangeVisitor;
+import io.argosy.broker.state.message.ProtoMessageValidator.RangeVisitor;
 import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
 
 /**
- * Reads individual system properties from a serialized message that {@link MessageScanner} has already validated. Reads
+ * Reads individual system properties from a serialized message that {@link ProtoMessageValidator} has already validated. Reads
  * are cheap because nothing is validated again.
  */
 public final class SystemPropertyReader {
 
     /** The result for a message that lacks the field. */
-    public static final int ABSENT = MessageScanner.ABSENT;
+    public static final int ABSENT = ProtoMessageValidator.ABSENT;
 
     /** Field numbers in apache.rocketmq.v2.SystemProperties. */
     private static final int KEYS = 2;

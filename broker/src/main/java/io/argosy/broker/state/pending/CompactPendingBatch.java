@@ -1,9 +1,9 @@
 package io.argosy.broker.state.pending;
 
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.message.CompactBatchExpander;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchCursor;
 import java.nio.ByteBuffer;
@@ -21,14 +21,14 @@ final class CompactPendingBatch implements PendingMessageBatch {
      */
     private static final int STRIDE = 32;
 
-    private final StorePendingCompact hold;
+    private final StorePendingBatch hold;
     private final CompactBatch batch;
     private final CompactBatchExpander messages;
 
     /** The saved cursors, one per {@link #STRIDE} messages. Callers advance only copies of them. */
     private final CompactBatchCursor[] cursors;
 
-    CompactPendingBatch(StorePendingCompact hold) {
+    CompactPendingBatch(StorePendingBatch hold) {
         this.hold = hold;
         batch = hold.batch();
         messages = new CompactBatchExpander(batch, batch.openBodies().orElseThrow(), hold.topic());
@@ -77,7 +77,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
     }
 
     @Override
-    public EnqueueCondition until(int ordinal) {
+    public PendingReleaseCondition until(int ordinal) {
         return hold.until(ordinal);
     }
 
@@ -87,7 +87,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
             return 0;
         }
         CompactBatchCursor cursor = at(ordinal);
-        MessageScanner scan = new MessageScanner();
+        ProtoMessageValidator scan = new ProtoMessageValidator();
         if (!scan.scanAttributes(batch.bytes(), 0, 0, cursor.systemPosition(), cursor.systemLength())) {
             throw new IllegalStateException("stored attributes are corrupt: " + scan.problem());
         }
@@ -100,7 +100,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
     }
 
     @Override
-    public Optional<StorePendingCompact> compactCommand() {
+    public Optional<StorePendingBatch> compactCommand() {
         return Optional.of(hold);
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.broker.state.pending;
 
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.pending.PendingMessage.State;
 import io.argosy.broker.state.pending.PendingMessageTable.DueTicket;
 import java.nio.ByteBuffer;
@@ -67,7 +67,7 @@ final class PendingEntryRow {
         int count = batch.count();
         LongSummaryStatistics times = new LongSummaryStatistics();
         for (int i = 0; i < count; i++) {
-            if (batch.until(i) instanceof EnqueueCondition.Time time) {
+            if (batch.until(i) instanceof PendingReleaseCondition.Time time) {
                 times.accept(time.millis());
             }
         }

@@ -1,9 +1,9 @@
 package io.argosy.broker.state.pending;
 
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.command.StorePending;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.wire.batch.CompactBatch;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -17,15 +17,15 @@ public interface PendingMessageBatch {
     /** @throws IllegalArgumentException if the payload is not a HOLD or HOLD_COMPACT command */
     static PendingMessageBatch of(ByteBuffer payload) {
         return Command.kindOf(payload) == Command.Kind.HOLD_COMPACT
-                ? of(StorePendingCompact.decode(payload))
-                : of(StorePending.decode(payload));
+                ? of(StorePendingBatch.decode(payload))
+                : of(StorePendingMessages.decode(payload));
     }
 
-    static PendingMessageBatch of(StorePending hold) {
+    static PendingMessageBatch of(StorePendingMessages hold) {
         return new PlainPendingBatch(hold);
     }
 
-    static PendingMessageBatch of(StorePendingCompact hold) {
+    static PendingMessageBatch of(StorePendingBatch hold) {
         return new CompactPendingBatch(hold);
     }
 
@@ -47,7 +47,7 @@ public interface PendingMessageBatch {
         return sizeBytes();
     }
 
-    EnqueueCondition until(int ordinal);
+    PendingReleaseCondition until(int ordinal);
 
     /** Returns the hash of a message's tag, as stored in the queue index. */
     int tagHash(int ordinal);
@@ -56,12 +56,12 @@ public interface PendingMessageBatch {
     ByteBuffer message(int ordinal);
 
     /** Returns the command that stored the messages as a compact batch; empty if they were sent individually. */
-    default Optional<StorePendingCompact> compactCommand() {
+    default Optional<StorePendingBatch> compactCommand() {
         return Optional.empty();
     }
 
     /** Returns the compact batch of the entry; empty if the messages were sent individually. */
     default Optional<CompactBatch> compact() {
-        return compactCommand().map(StorePendingCompact::batch);
+        return compactCommand().map(StorePendingBatch::batch);
     }
 }

@@ -5,14 +5,14 @@ import static io.argosy.broker.state.store.StateStore.Family.META;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CopyPendingToStore;
-import io.argosy.broker.state.command.EnqueueCondition;
 import io.argosy.broker.state.command.ExpirePendingOutcomes;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.pending.PendingMessage.State;
 import io.argosy.broker.state.store.CommandApplier;
-import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.raft.LogEntry;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -63,7 +63,7 @@ public final class PendingMessageTable implements CommandApplier {
 
     // The changes that are not written to the store yet. Later entries in the same batch must see them.
     private final Map<Long, Optional<PendingMessage>> changed = new HashMap<>();
-    private final PendingWrites writes = new PendingWrites(META);
+    private final StoreWriteBuffer writes = new StoreWriteBuffer(META);
     private long earliestMillis = Long.MAX_VALUE;
     private long runMillis;
 
@@ -243,11 +243,11 @@ public final class PendingMessageTable implements CommandApplier {
 
     /** Stores one message of a log entry as pending, in a separate row of the state store. */
     public void holdAlone(long ticket, PendingMessageBatch batch, int ordinal, long entryTimeMillis) {
-        EnqueueCondition until = batch.until(ordinal);
-        boolean half = until instanceof EnqueueCondition.Commit;
+        PendingReleaseCondition until = batch.until(ordinal);
+        boolean half = until instanceof PendingReleaseCondition.Commit;
         add(new PendingMessage(
                 ticket,
-                until instanceof EnqueueCondition.Time time ? time.millis() : entryTimeMillis,
+                until instanceof PendingReleaseCondition.Time time ? time.millis() : entryTimeMillis,
                 batch.topicId(),
                 batch.queueId(),
                 batch.tagHash(ordinal),

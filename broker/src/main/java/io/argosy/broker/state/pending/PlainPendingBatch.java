@@ -1,20 +1,20 @@
 package io.argosy.broker.state.pending;
 
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingMessages;
 import java.nio.ByteBuffer;
 
 /** The delayed or half messages of a log entry that stores each message individually (a HOLD command). */
 final class PlainPendingBatch implements PendingMessageBatch {
 
-    private final StorePending hold;
+    private final StorePendingMessages hold;
     private final PublishBatch batch;
     private final ByteBuffer payload;
     /** The start position of each message, followed by the end position of the last one. */
     private final int[] positions;
 
-    PlainPendingBatch(StorePending hold) {
+    PlainPendingBatch(StorePendingMessages hold) {
         this.hold = hold;
         batch = hold.messages();
         payload = batch.encode();
@@ -51,7 +51,7 @@ final class PlainPendingBatch implements PendingMessageBatch {
     }
 
     @Override
-    public EnqueueCondition until(int ordinal) {
+    public PendingReleaseCondition until(int ordinal) {
         return hold.conditions().get(ordinal);
     }
 

@@ -4,12 +4,12 @@ import static io.argosy.broker.state.queue.ProducerSequenceTable.ID_UNKNOWN;
 
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.command.PublishMultiQueue;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageBatch;
 import io.argosy.broker.state.pending.PendingMessageTable;
@@ -66,7 +66,7 @@ public final class CompactBatchApplier implements CommandApplier {
     private final FeatureLevel features;
     private ProducerSequenceStore producers;
 
-    private final MessageScanner scan = new MessageScanner();
+    private final ProtoMessageValidator scan = new ProtoMessageValidator();
 
     private final StoredMessageCounters stored = new StoredMessageCounters();
 
@@ -105,14 +105,14 @@ public final class CompactBatchApplier implements CommandApplier {
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Kind kind = Command.kindOf(payload);
         if (kind == Kind.RELEASE_COMPACT) {
-            return release(entry.index(), EnqueuePendingCompact.decode(payload), entryTimeMillis);
+            return release(entry.index(), ReleasePendingBatch.decode(payload), entryTimeMillis);
         }
         producers.evictOld(entryTimeMillis);
         if (kind == Kind.PUBLISH_MULTI) {
             return storeAll(entry.index(), PublishMultiQueue.decode(payload).batches(), entryTimeMillis);
         }
-        Optional<StorePendingCompact> hold =
-                kind == Kind.HOLD_COMPACT ? Optional.of(StorePendingCompact.decode(payload)) : Optional.empty();
+        Optional<StorePendingBatch> hold =
+                kind == Kind.HOLD_COMPACT ? Optional.of(StorePendingBatch.decode(payload)) : Optional.empty();
         CompactBatch batch = hold.isPresent() ? hold.get().batch() : CompactBatch.of(payload);
         return store(entry.index(), batch, hold, entryTimeMillis);
     }
@@ -121,7 +121,7 @@ public final class CompactBatchApplier implements CommandApplier {
      * Enqueues the messages that are still pending, and returns their number. Messages for a purged topic are dropped.
      * A soft-deleted topic still receives them, because it may be restored.
      */
-    private Integer release(long logIndex, EnqueuePendingCompact release, long entryTimeMillis) {
+    private Integer release(long logIndex, ReleasePendingBatch release, long entryTimeMillis) {
         CompactBatch batch = release.batch();
         Optional<TopicView> topic = topics.stored(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
         TagHashes tags = tagHashes(batch);
@@ -140,7 +140,7 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     private PublishOutcome store(
-            long logIndex, CompactBatch batch, Optional<StorePendingCompact> hold, long entryTimeMillis) {
+            long logIndex, CompactBatch batch, Optional<StorePendingBatch> hold, long entryTimeMillis) {
         Optional<TopicView> topic = topics.topic(batch.topicId());
         int queueId = batch.queueId();
         if (topic.isEmpty() || (!topic.get().hasQueue(queueId) && !batch.hasGroups())) {
@@ -217,7 +217,7 @@ public final class CompactBatchApplier implements CommandApplier {
         return known != ID_UNKNOWN && batch.idCounter() - (int) known > 0;
     }
 
-    private long hold(long logIndex, StorePendingCompact hold, long entryTimeMillis) {
+    private long hold(long logIndex, StorePendingBatch hold, long entryTimeMillis) {
         pending.hold(logIndex, PendingMessageBatch.of(hold), entryTimeMillis);
         return PendingMessage.ticket(logIndex, 0);
     }
@@ -227,7 +227,7 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     private long append(TopicView topic, long logIndex, CompactBatch batch, long entryTimeMillis) {
-        TagHashes groups = batch.hasGroups() ? hashes(batch, MessageScanner::groupHash) : TagHashes.NONE;
+        TagHashes groups = batch.hasGroups() ? hashes(batch, ProtoMessageValidator::groupHash) : TagHashes.NONE;
         for (int i = 0; batch.hasGroups() && i < batch.count(); i++) {
             if (!topic.isFifo() || topic.queueOfGroup(groups.tagHash(i)) != batch.queueId()) {
                 return MISPLACED;
@@ -239,10 +239,10 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     private TagHashes tagHashes(CompactBatch batch) {
-        return hashes(batch, MessageScanner::tagHash);
+        return hashes(batch, ProtoMessageValidator::tagHash);
     }
 
-    private TagHashes hashes(CompactBatch batch, ToIntFunction<MessageScanner> hash) {
+    private TagHashes hashes(CompactBatch batch, ToIntFunction<ProtoMessageValidator> hash) {
         if (!batch.hasAttributes()) {
             return TagHashes.NONE;
         }

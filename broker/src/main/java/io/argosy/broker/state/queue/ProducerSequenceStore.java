@@ -1,8 +1,8 @@
 package io.argosy.broker.state.queue;
 
-import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.wire.batch.CompactBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -55,7 +55,7 @@ final class ProducerSequenceStore {
     private final Map<Long, int[]> references = new HashMap<>();
 
     /** The writes of the current apply batch, in order. */
-    private final PendingWrites writes = new PendingWrites(Family.PRODUCERS);
+    private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.PRODUCERS);
 
     /** The row that is being built for the batches of the current multi-queue log entry. */
     private ByteBuffer entryRow = ByteBuffer.allocate(1024);

@@ -3,7 +3,7 @@ package io.argosy.broker.state.queue;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue.QueueTarget;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.pending.PendingMessage;
@@ -163,8 +163,8 @@ public final class PublishApplier implements CommandApplier {
 
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
-        Optional<StorePending> hold = Command.kindOf(payload) == Command.Kind.HOLD
-                ? Optional.of(StorePending.decode(payload))
+        Optional<StorePendingMessages> hold = Command.kindOf(payload) == Command.Kind.HOLD
+                ? Optional.of(StorePendingMessages.decode(payload))
                 : Optional.empty();
         PublishBatch batch = hold.isPresent() ? hold.get().messages() : PublishBatch.of(payload);
         Optional<TopicView> topic = topics.topic(batch.topicId());
@@ -198,7 +198,7 @@ public final class PublishApplier implements CommandApplier {
      * Deduplicates and stores delayed or half messages. They have no offsets yet, so the outcome contains their IDs
      * (tickets) instead.
      */
-    private PublishOutcome hold(StorePending hold, long logIndex, long entryTimeMillis) {
+    private PublishOutcome hold(StorePendingMessages hold, long logIndex, long entryTimeMillis) {
         PublishBatch batch = hold.messages();
         long base = PendingMessage.ticket(logIndex, 0);
         int duplicates = findDuplicates(logIndex, batch, WAITING, base, entryTimeMillis);
@@ -220,10 +220,10 @@ public final class PublishApplier implements CommandApplier {
         if (batch.clientHashHigh() == 0 && batch.clientHashLow() == 0) {
             return 0;
         }
-        return findDuplicates(logIndex, MessageIdHashes.of(batch), queueId, base, timeMillis);
+        return findDuplicates(logIndex, DedupKeyIterator.of(batch), queueId, base, timeMillis);
     }
 
-    private int findDuplicates(long logIndex, MessageIdHashes hashes, int queueId, long base, long timeMillis) {
+    private int findDuplicates(long logIndex, DedupKeyIterator hashes, int queueId, long base, long timeMillis) {
         int count = hashes.count();
         if (duplicate.length < count) {
             duplicate = new boolean[count];
@@ -269,7 +269,7 @@ public final class PublishApplier implements CommandApplier {
     public List<MessageLocation> findStored(PublishBatch batch, List<QueueTarget> places, long entryTimeMillis) {
         recent.expire(entryTimeMillis);
         List<MessageLocation> found = new ArrayList<>();
-        for (MessageIdHashes hashes : MessageIdHashes.of(batch, places)) {
+        for (DedupKeyIterator hashes : DedupKeyIterator.of(batch, places)) {
             for (int left = hashes.count(); left > 0; left--) {
                 hashes.next();
                 if (recent.find(hashes.high(), hashes.low())) {
@@ -287,7 +287,7 @@ public final class PublishApplier implements CommandApplier {
     public List<MessageLocation> storeAtomic(
             PublishBatch batch, List<QueueTarget> places, long logIndex, long entryTimeMillis) {
         List<MessageLocation> slots = new ArrayList<>(batch.count());
-        List<MessageIdHashes> hashes = MessageIdHashes.of(batch, places);
+        List<DedupKeyIterator> hashes = DedupKeyIterator.of(batch, places);
         boolean fifo = places.stream()
                 .anyMatch(place -> topics.topic(place.topicId()).orElseThrow().isFifo());
         TagHashes groups = fifo ? TagHashes.ofGroups(batch) : TagHashes.NONE;

@@ -3,9 +3,9 @@ package io.argosy.broker.state.queue;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.store.CommandApplier;
-import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.LogEntry;
@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. The index consists of {@link MessageRun}s: ranges of
+ * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. The index consists of {@link ConsecutiveMessageRange}s: ranges of
  * consecutive messages in one log entry. Each run is one {@link QueueIndexRow}, except that a
  * {@link QueueIndexWriteBuffer} collects several runs of multi-queue entries into one row. An unused queue costs
  * nothing, and a used one caches three numbers, loaded lazily after a restart. The applier thread writes; any thread
@@ -51,7 +51,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final LongAdder appended = new LongAdder();
 
     // Applier thread only.
-    private final PendingWrites pending = new PendingWrites(Family.QUEUE_INDEX);
+    private final StoreWriteBuffer pending = new StoreWriteBuffer(Family.QUEUE_INDEX);
     private boolean trimChanged;
     private LongBinaryOperator trimmable = (trimmedIndex, wantedIndex) -> wantedIndex;
 
@@ -88,7 +88,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private static QueueIndexWriteBuffer storedBuffer(
-            StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits limits, PendingWrites writes) {
+            StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits limits, StoreWriteBuffer writes) {
         return new QueueIndexWriteBuffer(
                 store, topicId -> topics.stored(topicId).isPresent(), limits, writes);
     }
@@ -166,7 +166,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Returns the locations in the log of up to {@code messagesMax} consecutive messages from the offset on. An offset
      * below {@link #minOffset} is raised to it. The result is empty at or after {@link #maxOffset}.
      */
-    public List<MessageRun> locate(int topicId, int queueId, long offset, int messagesMax) {
+    public List<ConsecutiveMessageRange> locate(int topicId, int queueId, long offset, int messagesMax) {
         return locate(topicId, queueId, offset, messagesMax, Integer.MAX_VALUE);
     }
 
@@ -174,15 +174,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Locates messages as {@link #locate(int, int, long, int)} does, but returns at most {@code runsMax} message
      * ranges.
      */
-    public List<MessageRun> locate(int topicId, int queueId, long offset, int messagesMax, int runsMax) {
+    public List<ConsecutiveMessageRange> locate(int topicId, int queueId, long offset, int messagesMax, int runsMax) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
-        List<MessageRun> runs = new ArrayList<>();
+        List<ConsecutiveMessageRange> runs = new ArrayList<>();
         if (from >= to) {
             return runs;
         }
         Predicate<QueueIndexRow> collect = row -> {
-            for (MessageRun run : row.runs()) {
+            for (ConsecutiveMessageRange run : row.runs()) {
                 if (run.endOffset() > from && run.baseOffset() < to) {
                     runs.add(run.between(from, to));
                     if (run.endOffset() >= to || runs.size() >= runsMax) {
@@ -212,7 +212,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Returns the store time of the first retained message at or after the offset; empty if there is none. */
     public OptionalLong millisAt(int topicId, int queueId, long offset) {
         return locate(topicId, queueId, offset, 1).stream()
-                .mapToLong(MessageRun::timestampMillis)
+                .mapToLong(ConsecutiveMessageRange::timestampMillis)
                 .findFirst();
     }
 
@@ -227,7 +227,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long end = maxOffset(topicId, queueId);
         long from = search(topicId, queueId, minOffset(topicId, queueId), end, run -> run.logIndex() >= logIndex);
         while (from < end) {
-            Optional<MessageRun> run = runAtOrAfter(topicId, queueId, from);
+            Optional<ConsecutiveMessageRange> run = runAtOrAfter(topicId, queueId, from);
             if (run.isEmpty() || run.get().logIndex() != logIndex) {
                 return OptionalLong.empty();
             }
@@ -260,7 +260,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Returns the log location of the retained messages just before the offset, as one range that ends at the offset;
      * empty if there are none.
      */
-    public Optional<MessageRun> before(int topicId, int queueId, long offset) {
+    public Optional<ConsecutiveMessageRange> before(int topicId, int queueId, long offset) {
         long first = minOffset(topicId, queueId);
         return lastBelow(topicId, queueId, offset)
                 .filter(run -> run.endOffset() > first && offset > first)
@@ -277,21 +277,21 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return trim.generation;
     }
 
-    private Optional<MessageRun> runAt(int topicId, int queueId, long offset) {
+    private Optional<ConsecutiveMessageRange> runAt(int topicId, int queueId, long offset) {
         return lastBelow(topicId, queueId, offset + 1).filter(run -> run.endOffset() > offset);
     }
 
-    private Optional<MessageRun> runAtOrAfter(int topicId, int queueId, long offset) {
+    private Optional<ConsecutiveMessageRange> runAtOrAfter(int topicId, int queueId, long offset) {
         return runAt(topicId, queueId, offset).or(() -> firstFrom(topicId, queueId, offset));
     }
 
-    private Optional<MessageRun> lastBelow(int topicId, int queueId, long offset) {
+    private Optional<ConsecutiveMessageRange> lastBelow(int topicId, int queueId, long offset) {
         return lastRowBelow(topicId, queueId, offset).map(row -> row.lastBelow(offset));
     }
 
     /** Returns the first message range of the first index row that starts at or after the offset. */
-    private Optional<MessageRun> firstFrom(int topicId, int queueId, long offset) {
-        List<MessageRun> found = new ArrayList<>(1);
+    private Optional<ConsecutiveMessageRange> firstFrom(int topicId, int queueId, long offset) {
+        List<ConsecutiveMessageRange> found = new ArrayList<>(1);
         scanRows(topicId, queueId, offset, Long.MAX_VALUE, row -> {
             found.add(row.runs().get(0));
             return false;
@@ -332,7 +332,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private long storedEnd(int topicId, int queueId) {
         return lastBelow(topicId, queueId, Long.MAX_VALUE)
-                .map(MessageRun::endOffset)
+                .map(ConsecutiveMessageRange::endOffset)
                 .orElse(0L);
     }
 
@@ -342,7 +342,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      */
     private long firstLive(int topicId, int queueId, long floor, long max, TrimPoint point) {
         long keptSince = keptSince(topicId, point);
-        Optional<MessageRun> first = runAtOrAfter(topicId, queueId, floor);
+        Optional<ConsecutiveMessageRange> first = runAtOrAfter(topicId, queueId, floor);
         if (first.isPresent() && live(first.get(), point, keptSince)) {
             return Math.min(max, Math.max(floor, first.get().baseOffset()));
         }
@@ -354,12 +354,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * {@code high} if there is none. Keys of trimmed messages may be deleted concurrently, so a missing run counts as
      * not satisfying it.
      */
-    private long search(int topicId, int queueId, long low, long high, Predicate<MessageRun> passes) {
+    private long search(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
         long from = low;
         long to = high;
         while (from < to) {
             long middle = from + (to - from) / 2;
-            Optional<MessageRun> run = runAtOrAfter(topicId, queueId, middle);
+            Optional<ConsecutiveMessageRange> run = runAtOrAfter(topicId, queueId, middle);
             if (run.isEmpty() || run.get().baseOffset() >= to || passes.test(run.get())) {
                 to = run.isPresent() && run.get().baseOffset() < middle
                         ? Math.max(from, run.get().baseOffset())
@@ -383,12 +383,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 .orElse(Long.MIN_VALUE);
     }
 
-    private boolean isTrimmed(int topicId, MessageRun run) {
+    private boolean isTrimmed(int topicId, ConsecutiveMessageRange run) {
         TrimPoint point = trim;
         return !live(run, point, keptSince(topicId, point));
     }
 
-    private static boolean live(MessageRun run, TrimPoint point, long keptSince) {
+    private static boolean live(ConsecutiveMessageRange run, TrimPoint point, long keptSince) {
         return run.logIndex() > point.logIndex && run.timestampMillis() >= keptSince;
     }
 
@@ -428,7 +428,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         buffer.close(topic.topicId(), queueId, logIndex);
         pending.put(
                 key(topic.topicId(), queueId, base),
-                MessageRun.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups));
+                ConsecutiveMessageRange.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups));
         return base;
     }
 
@@ -445,7 +445,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             long timestampMillis,
             TagHashes tags) {
         long base = assignOffsets(topic, queueId, count);
-        byte[] run = MessageRun.encodePart(logIndex, firstOrdinal, count, timestampMillis, tags);
+        byte[] run = ConsecutiveMessageRange.encodePart(logIndex, firstOrdinal, count, timestampMillis, tags);
         buffer.append(topic.topicId(), queueId, base, run);
         return base;
     }

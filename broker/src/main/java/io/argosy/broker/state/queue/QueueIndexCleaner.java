@@ -37,7 +37,7 @@ final class QueueIndexCleaner {
 
     /** Tests whether all messages of an indexed range have been trimmed. */
     interface TrimPredicate {
-        boolean test(int topicId, MessageRun run);
+        boolean test(int topicId, ConsecutiveMessageRange run);
     }
 
     private final TrimPredicate trimmed;

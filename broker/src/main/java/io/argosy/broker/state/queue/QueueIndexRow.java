@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One row of the queue index: consecutive {@link MessageRun}s of one queue. The key holds the base offset of the first
+ * One row of the queue index: consecutive {@link ConsecutiveMessageRange}s of one queue. The key holds the base offset of the first
  * run, and the value holds the encoded runs back to back. Below feature level 14, a row has exactly one run.
  */
 @SuppressWarnings("ArrayRecordComponent") // never changed or compared
@@ -17,14 +17,15 @@ record QueueIndexRow(long baseOffset, byte[] value) {
     }
 
     /** Returns the row's message runs in ascending order; never empty. */
-    List<MessageRun> runs() {
-        List<MessageRun> runs = new ArrayList<>();
+    List<ConsecutiveMessageRange> runs() {
+        List<ConsecutiveMessageRange> runs = new ArrayList<>();
         long offset = baseOffset;
         int position = 0;
         do {
-            int end = position + MessageRun.encodedBytes(value, position);
+            int end = position + ConsecutiveMessageRange.encodedBytes(value, position);
             boolean isOnly = position == 0 && end == value.length;
-            MessageRun run = MessageRun.decode(offset, isOnly ? value : Arrays.copyOfRange(value, position, end));
+            ConsecutiveMessageRange run =
+                    ConsecutiveMessageRange.decode(offset, isOnly ? value : Arrays.copyOfRange(value, position, end));
             runs.add(run);
             offset = run.endOffset();
             position = end;
@@ -33,8 +34,8 @@ record QueueIndexRow(long baseOffset, byte[] value) {
     }
 
     /** Returns the last run that starts below the offset, which must be above the row's base offset. */
-    MessageRun lastBelow(long offset) {
-        List<MessageRun> runs = runs();
+    ConsecutiveMessageRange lastBelow(long offset) {
+        List<ConsecutiveMessageRange> runs = runs();
         int last = runs.size() - 1;
         while (runs.get(last).baseOffset() >= offset) {
             last--;

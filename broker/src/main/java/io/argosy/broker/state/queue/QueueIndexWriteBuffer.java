@@ -1,8 +1,8 @@
 package io.argosy.broker.state.queue;
 
-import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ import java.util.function.IntPredicate;
  *
  * <p>{@link Family#QUEUE_INDEX}, big endian: -1 (4), log index (8), topic id (4), queue id of the first record (4) to
  * records. A record is a queue id (4) and a type (1). {@link #OPEN} is followed by the base offset (8) and an encoded
- * {@link MessageRun}, {@link #APPEND} by an encoded run, and {@link #CLOSE} by nothing.
+ * {@link ConsecutiveMessageRange}, {@link #APPEND} by an encoded run, and {@link #CLOSE} by nothing.
  *
  * <p>Any thread may call {@link #openRow}; everything else runs on the applier thread.
  */
@@ -39,7 +39,7 @@ final class QueueIndexWriteBuffer {
      * @param openRows the maximum number of open rows, which bounds memory use when very many queues receive messages
      */
     record Limits(int rowBytes, long journalBytes, int openRows) {
-        /** The default limits: 23 index records ({@link MessageRun}s) per row, and about 600,000 in total. */
+        /** The default limits: 23 index records ({@link ConsecutiveMessageRange}s) per row, and about 600,000 in total. */
         static final Limits DEFAULT = new Limits(512, 16 << 20, 1 << 17);
     }
 
@@ -123,7 +123,7 @@ final class QueueIndexWriteBuffer {
     }
 
     private final Limits limits;
-    private final PendingWrites writes;
+    private final StoreWriteBuffer writes;
     private final Map<Long, OpenRow> queues = new ConcurrentHashMap<>();
     private final List<OpenRow> changed = new ArrayList<>();
     private final Deque<JournalRow> journal = new ArrayDeque<>();
@@ -140,7 +140,7 @@ final class QueueIndexWriteBuffer {
      * @param topicExists journal rows of deleted topics stay in the store until they are the oldest
      * @param writes collects the changes to the store
      */
-    QueueIndexWriteBuffer(StateStore store, IntPredicate topicExists, Limits limits, PendingWrites writes) {
+    QueueIndexWriteBuffer(StateStore store, IntPredicate topicExists, Limits limits, StoreWriteBuffer writes) {
         this.limits = limits;
         this.writes = writes;
         store.scan(Family.QUEUE_INDEX, key(0, 0, 0), key(Long.MAX_VALUE, 0, 0), (key, value) -> {
@@ -179,7 +179,7 @@ final class QueueIndexWriteBuffer {
     }
 
     private static byte[] nextRun(byte[] value, ByteBuffer rest) {
-        byte[] run = new byte[MessageRun.encodedBytes(value, rest.position())];
+        byte[] run = new byte[ConsecutiveMessageRange.encodedBytes(value, rest.position())];
         rest.get(run);
         return run;
     }
@@ -190,7 +190,7 @@ final class QueueIndexWriteBuffer {
         return queue == null ? Optional.empty() : queue.visible();
     }
 
-    /** Buffers an encoded {@link MessageRun}. All calls until the next {@link #endEntry} must be for one topic. */
+    /** Buffers an encoded {@link ConsecutiveMessageRange}. All calls until the next {@link #endEntry} must be for one topic. */
     void append(int topicId, int queueId, long baseOffset, byte[] run) {
         OpenRow queue = queue(topicId, queueId);
         if (queue.isOpen() && queue.length + run.length <= limits.rowBytes) {

@@ -11,7 +11,7 @@ import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -67,19 +67,19 @@ public final class QueueReader {
      * @return a future that fails with a possibly wrapped {@link CorruptEntryException} or {@link TrimmedException} if
      *     the first run is unreadable. If a later run is unreadable, it returns the messages before that run
      */
-    public CompletableFuture<List<StoredMessage>> read(List<MessageRun> runs, long bytesMax) {
+    public CompletableFuture<List<StoredMessage>> read(List<ConsecutiveMessageRange> runs, long bytesMax) {
         return new ReadOperation(runs, bytesMax).proceed(List.of());
     }
 
     private final class ReadOperation {
 
-        private final List<MessageRun> runs;
+        private final List<ConsecutiveMessageRange> runs;
         private final long bytesMax;
         private final List<StoredMessage> messages = new ArrayList<>();
         private long bytes;
         private int next;
 
-        ReadOperation(List<MessageRun> runs, long bytesMax) {
+        ReadOperation(List<ConsecutiveMessageRange> runs, long bytesMax) {
             this.runs = runs;
             this.bytesMax = bytesMax;
         }
@@ -87,7 +87,7 @@ public final class QueueReader {
         /** Collects messages from the fetched and cached entries, then reads the first missing entry from disk. */
         CompletableFuture<List<StoredMessage>> proceed(List<LogEntry> fetched) {
             while (next < runs.size() && (messages.isEmpty() || bytes < bytesMax)) {
-                MessageRun run = runs.get(next);
+                ConsecutiveMessageRange run = runs.get(next);
                 Optional<LogEntry> entry = fetched(fetched, run.logIndex())
                         .or(() -> log.cached(run.logIndex()))
                         .or(() -> read.get(run.logIndex()));
@@ -130,7 +130,7 @@ public final class QueueReader {
             return cause instanceof CorruptEntryException || cause instanceof TrimmedException;
         }
 
-        private void take(MessageRun run, LogEntry entry) {
+        private void take(ConsecutiveMessageRange run, LogEntry entry) {
             ByteBuffer payload = ConditionalEnqueue.publishPayload(entry.payload());
             if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT) {
                 expand(run, CompactBatch.of(payload), 0);
@@ -148,7 +148,7 @@ public final class QueueReader {
          *
          * @param batchOrdinal the position of the batch's first message in its log entry
          */
-        private void expand(MessageRun run, CompactBatch batch, int batchOrdinal) {
+        private void expand(ConsecutiveMessageRange run, CompactBatch batch, int batchOrdinal) {
             Optional<CompactBatchExpander> expansion = topics.stored(batch.topicId())
                     .flatMap(topic ->
                             bodies(run, batch).map(bodies -> new CompactBatchExpander(batch, bodies, topic.name())));
@@ -161,10 +161,10 @@ public final class QueueReader {
             }
         }
 
-        private Optional<ByteBuffer> bodies(MessageRun run, CompactBatch batch) {
+        private Optional<ByteBuffer> bodies(ConsecutiveMessageRange run, CompactBatch batch) {
             // Bypass the cache for a log entry with several batches. The cache holds only one batch per entry, and such
             // batches are small.
-            if (batch.codec() == BodyCodec.NONE || run.sharesEntry()) {
+            if (batch.codec() == BodyCompressionCodec.NONE || run.sharesEntry()) {
                 return batch.openBodies();
             }
             long logIndex = run.logIndex();
@@ -175,7 +175,7 @@ public final class QueueReader {
             });
         }
 
-        private void view(MessageRun run, PublishBatch batch, Optional<String> targetGroup) {
+        private void view(ConsecutiveMessageRange run, PublishBatch batch, Optional<String> targetGroup) {
             int position = batch.positionOf(run.firstOrdinal());
             for (int i = 0; i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
                 int ordinal = run.firstOrdinal() + i;

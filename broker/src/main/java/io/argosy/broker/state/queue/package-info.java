@@ -1,7 +1,7 @@
 /**
  * Queue offsets and their mapping to log entries. A queue is a key range of
  * {@link io.argosy.broker.state.queue.QueueIndex}, with values in the layout of
- * {@link io.argosy.broker.state.queue.MessageRun}. Offsets have no gaps, are assigned on the applier thread, and are
+ * {@link io.argosy.broker.state.queue.ConsecutiveMessageRange}. Offsets have no gaps, are assigned on the applier thread, and are
  * the same on all replicas. {@link io.argosy.broker.state.queue.PublishApplier} and
  * {@link io.argosy.broker.state.queue.CompactBatchApplier} deduplicate messages in log order. The package deals in log
  * indexes and ordinals, not in file positions or consumers.

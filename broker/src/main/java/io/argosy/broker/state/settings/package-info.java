@@ -4,7 +4,7 @@
  * {@code settings}.
  *
  * <p>Topic and consumer group settings have no home, and are stored with their topic or group.
- * {@link io.argosy.broker.state.settings.SettingsSyncView} synchronizes them.
+ * {@link io.argosy.broker.state.settings.SettingsSynchronizer} synchronizes them.
  */
 @NullMarked
 package io.argosy.broker.state.settings;

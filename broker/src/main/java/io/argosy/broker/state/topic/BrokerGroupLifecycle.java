@@ -1,7 +1,7 @@
 package io.argosy.broker.state.topic;
 
 import io.argosy.broker.state.command.BrokerGroupStage;
-import io.argosy.broker.state.command.ConfigureBrokerGroup;
+import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
@@ -21,7 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 public final class BrokerGroupLifecycle {
     private static final byte[] KEY = "stage".getBytes(StandardCharsets.US_ASCII);
-    private static final ConfigureBrokerGroup FIRST = new ConfigureBrokerGroup(0, BrokerGroupStage.SERVING, 0);
+    private static final SetBrokerGroupStage FIRST = new SetBrokerGroupStage(0, BrokerGroupStage.SERVING, 0);
 
     /**
      * The time for a stage change to reach all clients. They refresh routes every 30 s, and other broker groups learn
@@ -30,7 +30,7 @@ public final class BrokerGroupLifecycle {
     private static final long ROUTES_MILLIS = Duration.ofSeconds(35).toMillis();
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    private volatile ConfigureBrokerGroup last = FIRST;
+    private volatile SetBrokerGroupStage last = FIRST;
 
     // Applier thread only.
     private boolean changed;
@@ -55,15 +55,15 @@ public final class BrokerGroupLifecycle {
     }
 
     void load(StateStore store) {
-        ConfigureBrokerGroup before = last;
+        SetBrokerGroupStage before = last;
         last = store.get(Family.META, KEY)
-                .map(bytes -> ConfigureBrokerGroup.decode(ByteBuffer.wrap(bytes)))
+                .map(bytes -> SetBrokerGroupStage.decode(ByteBuffer.wrap(bytes)))
                 .orElse(FIRST);
         changed = !last.equals(before);
     }
 
     /** Applies the command if its transition is allowed, and returns whether the stage changed. */
-    boolean change(ConfigureBrokerGroup command, long logIndex) {
+    boolean change(SetBrokerGroupStage command, long logIndex) {
         boolean mayGo = current() == BrokerGroupStage.LEAVING && logIndex == command.emptyAtIndex() + 1;
         if (current() == BrokerGroupStage.GONE
                 || current() == command.stage()

@@ -3,14 +3,14 @@ package io.argosy.broker.state.topic;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
-import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.ExtendTopicToGroup;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
 import io.argosy.broker.state.command.TopicSettings;
@@ -241,7 +241,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     /** A listener for a topic that is extended from other broker groups to this one. */
     @FunctionalInterface
     public interface SpreadListener {
-        void created(int topicId, int queueCount, List<ExtendTopicToGroup.Subscriber> readers, long entryTimeMillis);
+        void created(
+                int topicId, int queueCount, List<ExtendTopicToBrokerGroup.Subscriber> readers, long entryTimeMillis);
     }
 
     /**
@@ -308,15 +309,15 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Kind kind = Command.kindOf(payload);
         if (kind == Kind.DELETED_TOPIC) {
-            return resolveDeletion(ResolveDeletion.decode(payload), entryTimeMillis);
+            return resolveDeletion(RestoreOrPurgeDeleted.decode(payload), entryTimeMillis);
         }
         if (kind == Kind.CREATE_TOPIC) {
-            return ExtendTopicToGroup.matches(payload)
-                    ? spread(ExtendTopicToGroup.decode(payload), entryTimeMillis)
+            return ExtendTopicToBrokerGroup.matches(payload)
+                    ? spread(ExtendTopicToBrokerGroup.decode(payload), entryTimeMillis)
                     : create(CreateTopic.decode(payload));
         }
-        if (kind == Kind.CONFIGURE && ConfigureBrokerGroup.matches(payload)) {
-            return change(ConfigureBrokerGroup.decode(payload), entry.index());
+        if (kind == Kind.CONFIGURE && SetBrokerGroupStage.matches(payload)) {
+            return change(SetBrokerGroupStage.decode(payload), entry.index());
         }
         return kind == Kind.CONFIGURE
                 ? alter(ConfigureTopic.decode(payload), entryTimeMillis)
@@ -327,7 +328,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      * Changes the broker group's stage. Reaching GONE purges all topics, so that no later message is stored and
      * acknowledged.
      */
-    private BrokerGroupStage change(ConfigureBrokerGroup command, long logIndex) {
+    private BrokerGroupStage change(SetBrokerGroupStage command, long logIndex) {
         if (stage.change(command, logIndex)) {
             if (stage.current() == BrokerGroupStage.GONE) {
                 all().forEach(topic -> delete(new DeleteTopic(command.timestampMillis(), topic.name())));
@@ -353,7 +354,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 0));
     }
 
-    private TopicCommandOutcome spread(ExtendTopicToGroup command, long entryTimeMillis) {
+    private TopicCommandOutcome spread(ExtendTopicToBrokerGroup command, long entryTimeMillis) {
         TopicSettings settings = command.settings();
         TopicView topic = new TopicView(
                 command.name(),
@@ -500,7 +501,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         }
     }
 
-    private Result resolveDeletion(ResolveDeletion command, long entryTimeMillis) {
+    private Result resolveDeletion(RestoreOrPurgeDeleted command, long entryTimeMillis) {
         TopicView topic = topicOrNull(command.id());
         if (topic == null || !topic.isDeleted()) {
             return topic != null && topic.name().equals(command.name()) ? Result.DONE : Result.MISSING;
@@ -515,7 +516,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return Result.DONE;
     }
 
-    private Result restore(TopicView topic, ResolveDeletion command, long entryTimeMillis) {
+    private Result restore(TopicView topic, RestoreOrPurgeDeleted command, long entryTimeMillis) {
         TopicView other = byName.get(command.name());
         if (other != null && command.step() == UndoWindow.Action.BACK) {
             return Result.NAME_TAKEN;

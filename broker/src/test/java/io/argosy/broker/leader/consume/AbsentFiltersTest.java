@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
-import io.argosy.broker.leader.leases.AbsentFilterBacklog;
+import io.argosy.broker.leader.leases.OfflineFilterBacklog;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
-import io.argosy.broker.state.command.RetainFilters;
 import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.topic.TopicView;
@@ -136,7 +136,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
             assertThat(kept.messages()).isEqualTo(3000);
             assertThat(kept.more()).isFalse();
         });
-        leader.commit(new RetainFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
+        leader.commit(new StoreConsumerFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
         pass(4);
 
         assertThat(absent()).isEmpty();
@@ -161,7 +161,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
         assertThat(absent())
                 .singleElement()
                 .satisfies(kept -> assertThat(kept.filter().usedMillis()).isBetween(leftMillis - 5_000, leftMillis));
-        leader.commit(new RetainFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
+        leader.commit(new StoreConsumerFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
         pass(10);
         receive("ca", "a");
         pass(4);
@@ -170,8 +170,8 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
         assertThat(lag()).isZero();
     }
 
-    private List<AbsentFilterBacklog> absent() {
-        List<AbsentFilterBacklog> absent = new ArrayList<>();
+    private List<OfflineFilterBacklog> absent() {
+        List<OfflineFilterBacklog> absent = new ArrayList<>();
         consuming.absentFilters("g", absent::addAll);
         loop.settle();
         return absent;

@@ -13,7 +13,7 @@ import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.LeaseTable;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.protocol.rocketmq.LeaseHandlers;
-import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.FilterType;
@@ -416,7 +416,7 @@ class ConsumeServiceTest {
         f.publish(0, 2);
         Sink cancelled = new Sink();
         // The handler reads the clock when it encodes the last part of the response.
-        LeaseHandlers handlers = new LeaseHandlers(f.consuming.leases(), new DeliveryEncoder("host"), () -> {
+        LeaseHandlers handlers = new LeaseHandlers(f.consuming.leases(), new DeliveredMessageEncoder("host"), () -> {
             cancelled.cancel();
             return Instant.EPOCH;
         });

@@ -1,17 +1,17 @@
 package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.RetainFilters;
 import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.group.AckedOffsets;
-import io.argosy.broker.state.group.ConsumeCommand;
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class Consumers {
             filters.add(new RetainedFilter(
                     random.nextBoolean(), "tag" + random.nextInt(3), random.nextInt(3) == 0 ? 0 : timestampMillis));
         }
-        return new RetainFilters(timestampMillis, "g" + random.nextInt(3), 1 + random.nextInt(TOPICS), filters)
+        return new StoreConsumerFilters(timestampMillis, "g" + random.nextInt(3), 1 + random.nextInt(TOPICS), filters)
                 .encode();
     }
 
@@ -47,7 +47,7 @@ public final class Consumers {
                     new GroupQueueKey("g" + random.nextInt(2), 1 + random.nextInt(TOPICS), random.nextInt(2));
             changes.add(new QueueChange(queue, change(timestampMillis, random)));
         }
-        return new ConsumeCommand(timestampMillis, List.of("g" + random.nextInt(3)), changes).encode();
+        return new UpdateConsumerProgress(timestampMillis, List.of("g" + random.nextInt(3)), changes).encode();
     }
 
     /** Offsets rise with time, slowly enough to meet again, and soon pass the end of a stored chunk. */
@@ -84,7 +84,7 @@ public final class Consumers {
     /** A group has read everything below the offset. */
     public static Command read(String group, int topicId, int queueId, long below) {
         GroupQueueKey queue = new GroupQueueKey(group, topicId, queueId);
-        return new ConsumeCommand(
+        return new UpdateConsumerProgress(
                 1,
                 List.of(group),
                 List.of(

@@ -9,7 +9,7 @@ import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.ManualLoop;
@@ -43,7 +43,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 
 /** Consumers of one group above the real state machine, under virtual time. */
-abstract class ConsumersOfAGroup implements Leadership, ClientLiveness {
+abstract class ConsumersOfAGroup implements LeadershipView, ClientLiveness {
 
     static final String LETTERS = "%DLQ%g";
 

@@ -24,7 +24,7 @@ import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.MapStore;
 import io.argosy.broker.state.group.QueueProgress;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.topic.TopicCatalog;
@@ -587,7 +587,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         long from = Math.max(offset, minOffset(topicId, queueId));
         long end = Math.min(maxOffset(topicId, queueId), from + messagesMax);
         for (long i = from; i < end; i++) {
-            MessageScanner scan = new MessageScanner();
+            ProtoMessageValidator scan = new ProtoMessageValidator();
             assertThat(scan.scan(
                             queues.getOrDefault(queueId, List.of()).get((int) i).bytes()))
                     .isTrue();

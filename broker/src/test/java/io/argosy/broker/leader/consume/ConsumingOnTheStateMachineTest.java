@@ -12,7 +12,7 @@ import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.leases.ConsumeConfig;
 import io.argosy.broker.leader.leases.ConsumeLoopThread;
@@ -161,7 +161,7 @@ class ConsumingOnTheStateMachineTest {
         return sink;
     }
 
-    private final class Replica implements Leadership, ClientLiveness {
+    private final class Replica implements LeadershipView, ClientLiveness {
 
         @Override
         public Optional<Set<MessageFilter>> filters(String group, String topic) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.leases.FailureBackoff;
+import io.argosy.broker.leader.leases.FailingConsumerBackoff;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
@@ -121,7 +121,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
         assertThat(reached.getAsBoolean()).as("within %d s", secondsMax).isTrue();
     }
 
-    private Optional<FailureBackoff.BackoffStatus> waiting() {
+    private Optional<FailingConsumerBackoff.BackoffStatus> waiting() {
         return consuming.backoff("g", 1);
     }
 
@@ -146,7 +146,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
         }
         assertThat(letters()).isEmpty();
         assertThat(waiting().orElseThrow().sinceMillis()).isBetween(began, began + 12_000);
-        assertThat(waiting().orElseThrow().refused()).isEqualTo(push);
+        assertThat(waiting().orElseThrow().rejected()).isEqualTo(push);
 
         works = number -> true;
         runUntil(() -> !done.isEmpty(), 10);

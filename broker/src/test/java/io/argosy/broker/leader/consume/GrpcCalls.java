@@ -3,7 +3,7 @@ package io.argosy.broker.leader.consume;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.LeaseHandlers;
 import io.argosy.broker.protocol.rocketmq.PullHandlers;
-import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
@@ -65,7 +65,7 @@ final class GrpcCalls {
         return new PullHandlers(consuming.reads(), consuming.offsets(), encoder(consuming));
     }
 
-    private static DeliveryEncoder encoder(ConsumeService consuming) {
-        return new DeliveryEncoder(consuming.parts().brokerGroup());
+    private static DeliveredMessageEncoder encoder(ConsumeService consuming) {
+        return new DeliveredMessageEncoder(consuming.parts().brokerGroup());
     }
 }

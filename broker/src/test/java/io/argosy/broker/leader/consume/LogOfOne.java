@@ -1,10 +1,10 @@
 package io.argosy.broker.leader.consume;
 
 import io.argosy.broker.LoneRaft;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.group.ConsumeCommand;
 import io.argosy.broker.state.group.MapStore;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.raft.EntryType;
@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** A group of one replica whose log commits when the test wants it to. */
-final class LogOfOne extends LoneRaft implements Leadership {
+final class LogOfOne extends LoneRaft implements LeadershipView {
 
     enum Mode {
         COMMIT,
@@ -34,7 +34,7 @@ final class LogOfOne extends LoneRaft implements Leadership {
 
     private record Held(ByteBuffer payload, Consumer<ProposeResult> listener) {}
 
-    final List<ConsumeCommand> entries = new ArrayList<>();
+    final List<UpdateConsumerProgress> entries = new ArrayList<>();
     private final MapStore store;
     private final Deque<Held> held = new ArrayDeque<>();
     private final Deque<CompletableFuture<Long>> heldReads = new ArrayDeque<>();
@@ -115,8 +115,8 @@ final class LogOfOne extends LoneRaft implements Leadership {
     private void commit(ByteBuffer payload, Consumer<ProposeResult> listener) {
         entries.add(
                 Command.kindOf(payload) == Command.Kind.CONFIGURE_GROUP
-                        ? new ConsumeCommand(Command.timestampMillisOf(payload), List.of(), List.of())
-                        : ConsumeCommand.decode(payload));
+                        ? new UpdateConsumerProgress(Command.timestampMillisOf(payload), List.of(), List.of())
+                        : UpdateConsumerProgress.decode(payload));
         long index = entries.size();
         LogEntry entry = LogEntry.of(index, view.term(), EntryType.COMMAND, payload);
         StateStore.Batch batch = store.newBatch();

@@ -9,7 +9,7 @@ import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,7 +25,7 @@ class PushLeasesTest {
     private final ConsumingFixture f = new ConsumingFixture();
 
     private static ReceiveMessageRequest.Builder renewing() {
-        return LeaseRenewal.announce(push("g"));
+        return LeaseRenewalTerms.announce(push("g"));
     }
 
     private Sink deliverOne(ReceiveMessageRequest.Builder request) {
@@ -154,7 +154,7 @@ class PushLeasesTest {
     @Test
     void aRenewalWithoutHandlesOrWithTooManyIsRejected() {
         String[] tooMany =
-                Collections.nCopies(LeaseRenewal.HANDLES_MAX + 1, "h").toArray(String[]::new);
+                Collections.nCopies(LeaseRenewalTerms.HANDLES_MAX + 1, "h").toArray(String[]::new);
 
         assertThat(f.renew("c1").getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
         assertThat(f.renew("c1", tooMany).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);

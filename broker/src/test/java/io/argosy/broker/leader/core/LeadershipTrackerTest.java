@@ -2,7 +2,7 @@ package io.argosy.broker.leader.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.core.Leadership.View;
+import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftRole;

@@ -279,7 +279,7 @@ class LongBacklogsTest extends SubscriptionAlone {
     }
 
     @Override
-    public void scan(int queueId, FilterMatches ahead, long limit) {
+    public void scan(int queueId, FilterMatchOffsets ahead, long limit) {
         looks.addLast(() -> {
             List<Long> wanted = new ArrayList<>();
             long at = ahead.end();

@@ -3,10 +3,10 @@ package io.argosy.broker.leader.leases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.state.group.ConsumeCommand;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.protocol.ConsumerFailureText;
@@ -37,7 +37,7 @@ class ProgressReplicatorTest {
         List<LogEntry> entries = leader.raft.entries().stream().skip(before).toList();
         assertThat(entries)
                 .allSatisfy(entry -> assertThat(entry.payload().remaining()).isLessThan(2 << 20));
-        assertThat(entries.stream().flatMap(entry -> ConsumeCommand.decode(entry.payload()).changes().stream()))
+        assertThat(entries.stream().flatMap(entry -> UpdateConsumerProgress.decode(entry.payload()).changes().stream()))
                 .hasSize(count);
     }
 }

@@ -7,7 +7,7 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.RecallMessageRequest;
-import io.argosy.server.forwarding.BrokerGroupSelector;
+import io.argosy.server.forwarding.RequestOwnerGroupResolver;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.List;
@@ -85,9 +85,9 @@ class ReceiptHandleTest {
                 .build()
                 .toByteString();
 
-        for (BrokerGroupSelector found : List.of(
-                BrokerGroupSelector.of(ClientRpcMethod.ACK_MESSAGE, acknowledgement),
-                BrokerGroupSelector.of(ClientRpcMethod.RECALL_MESSAGE, recall))) {
+        for (RequestOwnerGroupResolver found : List.of(
+                RequestOwnerGroupResolver.of(ClientRpcMethod.ACK_MESSAGE, acknowledgement),
+                RequestOwnerGroupResolver.of(ClientRpcMethod.RECALL_MESSAGE, recall))) {
             assertThat(found.named().test("broker-a")).isTrue();
             assertThat(found.named().test("broker-b")).isFalse();
         }

@@ -22,7 +22,8 @@ abstract class SubscriptionAlone implements SubscriptionFilters.FilterEnvironmen
     final SubscriptionDispatcher subscription(boolean inOrder, LeaderMemoryBudget memory) {
         ConsumerCrashTracker consumers = new ConsumerCrashTracker(new ManualLoop(), client -> false);
         List.of("c", "slow", "fast").forEach(consumers::polled);
-        FailureBackoff outage = new FailureBackoff("g", "t", () -> false, consumers::steadyMillis, new ManualLoop());
+        FailingConsumerBackoff outage =
+                new FailingConsumerBackoff("g", "t", () -> false, consumers::steadyMillis, new ManualLoop());
         return new SubscriptionDispatcher(
                 "g",
                 1,
@@ -51,7 +52,7 @@ abstract class SubscriptionAlone implements SubscriptionFilters.FilterEnvironmen
     }
 
     @Override
-    public void scan(int queueId, FilterMatches ahead, long limit) {
+    public void scan(int queueId, FilterMatchOffsets ahead, long limit) {
         throw new AssertionError("there is no filter");
     }
 

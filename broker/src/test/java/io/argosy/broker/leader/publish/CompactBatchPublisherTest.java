@@ -24,7 +24,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
@@ -122,8 +122,8 @@ class CompactBatchPublisherTest {
     }
 
     @ParameterizedTest
-    @EnumSource(BodyCodec.class)
-    void consumersWithoutBatchesSeeCompressedBodiesOpened(BodyCodec codec) throws Exception {
+    @EnumSource(BodyCompressionCodec.class)
+    void consumersWithoutBatchesSeeCompressedBodiesOpened(BodyCompressionCodec codec) throws Exception {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "there");
         for (int i = 0; i < 100; i++) {
             builder.add(ByteBuffer.wrap(("the same words " + i).getBytes(UTF_8)));
@@ -140,7 +140,7 @@ class CompactBatchPublisherTest {
     void compressedBodiesThatNobodyCanOpenAreRefused() {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "there");
         builder.add(ByteBuffer.wrap(new byte[5000]));
-        byte[] sealed = CompactBatches.sealed(builder, BodyCodec.ZSTD, 1, 3, 1);
+        byte[] sealed = CompactBatches.sealed(builder, BodyCompressionCodec.ZSTD, 1, 3, 1);
         Arrays.fill(sealed, sealed.length - 12, sealed.length, (byte) -1);
         CompactBatches.repair(sealed);
 

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.publish;
 
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
@@ -50,11 +50,11 @@ public final class CompactBatches {
     }
 
     public static byte[] sealed(CompactBatchBuilder builder, long producer, int queueId, long sequence) {
-        return sealed(builder, BodyCodec.NONE, producer, queueId, sequence);
+        return sealed(builder, BodyCompressionCodec.NONE, producer, queueId, sequence);
     }
 
     public static byte[] sealed(
-            CompactBatchBuilder builder, BodyCodec codec, long producer, int queueId, long sequence) {
+            CompactBatchBuilder builder, BodyCompressionCodec codec, long producer, int queueId, long sequence) {
         ByteBuffer bytes = builder.seal(
                         new HeaderFields(queueId, producer, sequence, 1_700_000_000_123L, 7, 100), codec)
                 .toByteBuffer();

@@ -16,7 +16,7 @@ import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
@@ -64,7 +64,7 @@ final class GroupsInBatchesTest {
         assertThat(last.getMessageGroup()).isEqualTo(GROUPS.get(1));
         assertThat(last.getMessageType()).isEqualTo(MessageType.FIFO);
         assertThat(last.getTag()).isEqualTo("tag");
-        List<MessageRun> runs = leader.queues.locate(TOPIC_ID, 1, 0, 3);
+        List<ConsecutiveMessageRange> runs = leader.queues.locate(TOPIC_ID, 1, 0, 3);
         assertThat(runs.get(1).groupHash(0)).isEqualTo(runs.get(0).groupHash(0));
         assertThat(runs.get(1).groupHash(1)).isEqualTo(BytesHash.ofTag(GROUPS.get(1)));
         assertThat(runs.get(1).tagHash(1)).isEqualTo(BytesHash.ofTag("tag"));

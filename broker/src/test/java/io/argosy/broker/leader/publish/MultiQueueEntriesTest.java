@@ -9,7 +9,7 @@ import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.leader.timer.DelayedMessagePolicy;
+import io.argosy.broker.leader.timer.DelayedMessageAdmission;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.Command.Kind;
 import io.argosy.broker.state.command.CreateTopic;
@@ -23,7 +23,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import java.io.IOException;
@@ -121,7 +121,7 @@ class MultiQueueEntriesTest {
     void aRequestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
         PublishTopicResolver door = LeaderUnderTest.topicDoor(
                 leader.proposals, leader.topics, leader.autoCreate, leader.gate, leader.clock);
-        DelayedMessagePolicy delays = new DelayedMessagePolicy("g1", leader.features, leader.waiting, () -> true);
+        DelayedMessageAdmission delays = new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true);
 
         publish(new CompactBatchPublisher(leader.proposals, door, leader.features, delays, leader.clock), round(1));
 
@@ -201,7 +201,7 @@ class MultiQueueEntriesTest {
         for (int queue = 1; queue <= 2; queue++) {
             CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "");
             builder.add(ByteBuffer.wrap(("" + queue).repeat(500).getBytes(UTF_8)));
-            batches.set(queue, CompactBatches.sealed(builder, BodyCodec.LZ4, 1, queue, 1));
+            batches.set(queue, CompactBatches.sealed(builder, BodyCompressionCodec.LZ4, 1, queue, 1));
         }
         batches.set(3, CompactBatches.tagged(1, 3, 1, "blue", "colour"));
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** A first message, beside a dead broker group in which a consumer group has read the topic. */
 final class PublishTopicResolverTest {
 
-    private static final RemoteTopicLocator DEAD_GROUP = new RemoteTopicLocator() {
+    private static final TopicAutoCreateGuard DEAD_GROUP = new TopicAutoCreateGuard() {
         @Override
         public void checkCreation(String topic, Consumer<Optional<String>> listener) {
             listener.accept(Optional.empty());

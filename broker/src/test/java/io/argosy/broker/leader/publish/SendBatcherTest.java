@@ -12,7 +12,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.StorePending;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.Code;
@@ -268,7 +268,7 @@ final class SendBatcherTest {
                 .skip(2)
                 .map(LogEntry::payload)
                 .map(payload -> Command.kindOf(payload) == Command.Kind.HOLD
-                        ? StorePending.decode(payload).messages().count()
+                        ? StorePendingMessages.decode(payload).messages().count()
                         : PublishBatch.of(payload).count())
                 .toList();
     }

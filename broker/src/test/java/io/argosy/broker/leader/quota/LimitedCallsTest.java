@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.ManualTimers;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.protocol.rocketmq.RpcQuotaThrottler;
 import io.argosy.proto.v1.AccessMode;
@@ -42,13 +42,13 @@ class LimitedCallsTest {
                     () -> events.add(user + " slowed by " + quota.label()),
                     () -> events.add(user + " refused by " + quota.label())),
             timers::nanoTime);
-    private final Map<String, LeaderMethod> calls = RpcQuotaThrottler.of(
+    private final Map<String, LeaderOnlyRpcMethod> calls = RpcQuotaThrottler.of(
             Map.of(
                     "SendMessage",
-                    new LeaderMethod(
+                    new LeaderOnlyRpcMethod(
                             (context, request, sink) -> sink.complete(), MessageFlow.IN, NoLeaderResponse.SEND_AGAIN),
                     "ReceiveMessage",
-                    new LeaderMethod(
+                    new LeaderOnlyRpcMethod(
                             (context, request, sink) -> {
                                 for (int i = 0; i < 10; i++) {
                                     sink.next(ReceiveMessageResponse.newBuilder()

@@ -10,7 +10,7 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.UnknownFieldSet;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
@@ -18,7 +18,7 @@ import io.argosy.broker.protocol.rocketmq.RemotingRpcMethods;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.GroupQueueKey;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.ClassicPart;
@@ -94,7 +94,7 @@ final class MemberSetsTest {
         for (String entry : subscription.split(",", -1)) {
             String[] parts = entry.split(":", -1);
             request.addTopics(Resource.newBuilder().setName(parts[0]))
-                    .addFilters(FilterSummaries.of(new MessageSelector(parts[1].contains("="), parts[1])));
+                    .addFilters(FilterSummarizer.of(new RawFilterExpression(parts[1].contains("="), parts[1])));
         }
         return request;
     }
@@ -129,7 +129,7 @@ final class MemberSetsTest {
     /** Returns the tags among w, x, y and z that a pull of the member with this filter gets. */
     private String pulledTags(String member, MessageFilter own) {
         MessageFilter applied = groups.filterOfPull(context(member), "g", "t", own);
-        MessageScanner scan = new MessageScanner();
+        ProtoMessageValidator scan = new ProtoMessageValidator();
         return Stream.of("w", "x", "y", "z")
                 .filter(tag -> scan.scan(retry("t", tag).bytes()) && applied.matches(scan))
                 .collect(Collectors.joining());

@@ -8,7 +8,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
@@ -47,7 +47,7 @@ final class RemotingGroupCoordinatorTest {
     private final QueueLockTable locks = new QueueLockTable(uses, terms, timers, members.published());
     private AuthenticationResult caller = AuthenticationResult.NONE;
 
-    static final class Terms implements Leadership {
+    static final class Terms implements LeadershipView {
         private final List<Runnable> listeners = new ArrayList<>();
         private View view = View.NONE;
 

@@ -11,12 +11,12 @@ import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.StorePending;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -146,8 +146,11 @@ class LogRetentionTest {
                 batch.add(bodyOf(ticket), 0, MESSAGE_BYTES, 0);
                 tickets.add(ticket);
             }
-            leader.commit(new StorePending(
-                    leader.nowMillis.get(), Collections.nCopies(3, new EnqueueCondition.Commit()), batch.build(), ""));
+            leader.commit(new StorePendingMessages(
+                    leader.nowMillis.get(),
+                    Collections.nCopies(3, new PendingReleaseCondition.Commit()),
+                    batch.build(),
+                    ""));
         }
         return tickets;
     }
@@ -211,7 +214,7 @@ class LogRetentionTest {
         sealed.get(bytes);
         CompactBatch.stamp(bytes, 0, now, 1);
         return PendingMessage.ticket(
-                leader.commit(new StorePendingCompact(now, "", "orders", CompactBatch.of(ByteBuffer.wrap(bytes)))), 0);
+                leader.commit(new StorePendingBatch(now, "", "orders", CompactBatch.of(ByteBuffer.wrap(bytes)))), 0);
     }
 
     private List<PendingMessage> allInLog() {

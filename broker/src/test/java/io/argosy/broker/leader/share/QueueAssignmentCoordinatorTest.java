@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.ManualTimers;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.protocol.rocketmq.AssignmentHandler;
@@ -56,7 +56,7 @@ final class QueueAssignmentCoordinatorTest {
             timers,
             READERS_OF_ALL_MAX);
 
-    private static final class Terms implements Leadership {
+    private static final class Terms implements LeadershipView {
         private final List<Runnable> listeners = new ArrayList<>();
         private View view = View.NONE;
 

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.api.QueueAssignments.Strategy;
+import io.argosy.broker.api.QueueAssignmentApi.Strategy;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
-import io.argosy.broker.api.QueueAssignments.Strategy;
+import io.argosy.broker.api.QueueAssignmentApi.Strategy;
 import io.argosy.broker.leader.core.ManualTimers;
 import java.time.Duration;
 import java.util.ArrayList;

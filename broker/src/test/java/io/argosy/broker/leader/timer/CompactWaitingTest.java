@@ -19,9 +19,9 @@ import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.command.Command;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -37,7 +37,7 @@ import io.argosy.wire.access.AuthenticationResult;
 import io.argosy.wire.batch.BytesHash;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -190,7 +190,7 @@ class CompactWaitingTest {
         assertThat(end(request(run(first, 3, true)))).isEmpty();
         assertThat(end(request(run(first, 3, false)))).containsExactly(0, 1, 2);
         assertThat(leader.raft.status().lastIndex()).isEqualTo(released);
-        assertThat(leader.commit(EnqueuePendingCompact.decode(entry(released)), Integer.class))
+        assertThat(leader.commit(ReleasePendingBatch.decode(entry(released)), Integer.class))
                 .as("by a leader that had not seen it")
                 .isZero();
 
@@ -200,9 +200,9 @@ class CompactWaitingTest {
                         message -> message.getSystemProperties().getMessageId(),
                         message -> message.getSystemProperties().getMessageType())
                 .containsExactly(
-                        tuple("m0", MessageIds.text(9, 7, 100), MessageType.TRANSACTION),
-                        tuple("m1", MessageIds.text(9, 7, 101), MessageType.TRANSACTION),
-                        tuple("m2", MessageIds.text(9, 7, 102), MessageType.TRANSACTION));
+                        tuple("m0", MessageIdFormatter.text(9, 7, 100), MessageType.TRANSACTION),
+                        tuple("m1", MessageIdFormatter.text(9, 7, 101), MessageType.TRANSACTION),
+                        tuple("m2", MessageIdFormatter.text(9, 7, 102), MessageType.TRANSACTION));
         assertThat(leader.waiting.totals().messages()).isZero();
     }
 
@@ -260,7 +260,7 @@ class CompactWaitingTest {
         assertThat(whole(half + 1).tagHash()).isEqualTo(BytesHash.ofTag("tag1"));
         assertThat(parsed(whole(half + 1).bytes()).getSystemProperties().hasDeliveryTimestamp())
                 .isFalse();
-        assertThat(StorePendingCompact.decode(entry(PendingMessage.logIndexOf(half)))
+        assertThat(StorePendingBatch.decode(entry(PendingMessage.logIndexOf(half)))
                         .until(1)
                         .code())
                 .isZero();

@@ -13,16 +13,16 @@ import io.argosy.broker.LeaderUnderTest.Answer;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.message.DeliveryEncoder;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.queue.StoredMessage;
@@ -67,7 +67,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages that wait for their time or their transaction, on the real state machine and under virtual time. */
-class DelayedMessagesTest implements Leadership {
+class DelayedMessagesTest implements LeadershipView {
 
     private InMemoryStateStore store = new InMemoryStateStore();
     private LeaderUnderTest leader = new LeaderUnderTest(store);
@@ -345,7 +345,7 @@ class DelayedMessagesTest implements Leadership {
                 leader.waiting,
                 leader.bodies,
                 leader.topics,
-                new DeliveryEncoder("h"),
+                new DeliveredMessageEncoder("h"),
                 ProducerRpcMethods::statusCheck,
                 memory.of(Use.PRODUCER_QUESTIONS),
                 leader.clock,
@@ -727,7 +727,7 @@ class DelayedMessagesTest implements Leadership {
         DelayedMessageRecaller call = new DelayedMessageRecaller(
                 leader.proposals,
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
-                new DelayedMessagePolicy("g1", leader.features, leader.waiting, () -> true),
+                new DelayedMessageAdmission("g1", leader.features, leader.waiting, () -> true),
                 leader.clock);
         LeaderRpcHandler.reading(RecallMessageRequest.parser(), ProducerRpcMethods.recallMessage(call))
                 .handle(
@@ -938,7 +938,7 @@ class DelayedMessagesTest implements Leadership {
         long[] times = new long[33_000];
         Arrays.fill(times, now + TransactionCheckScheduler.FIRST_MILLIS - 1);
         CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, times), now, 1));
-        leader.raft.loseUpTo(leader.commit(new StorePendingCompact(now, "", "bills", batch)));
+        leader.raft.loseUpTo(leader.commit(new StorePendingBatch(now, "", "bills", batch)));
         handle("a", TransactionCheckScheduler.FIRST_MILLIS);
         half("b");
 

@@ -3,11 +3,11 @@ package io.argosy.broker.leader.timer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore;
@@ -24,7 +24,7 @@ import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
 
 /** Delayed messages that are due at the same moment, and fill several windows of releases. Runs in virtual time. */
-class DueBacklogTest implements Leadership, ScheduledTaskThread {
+class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
 
     private static final int ENTRIES = 1024;
     private static final int MESSAGES_PER_ENTRY = 8;
@@ -105,7 +105,7 @@ class DueBacklogTest implements Leadership, ScheduledTaskThread {
             }
             byte[] sealed = CompactBatches.sealed(builder, entry + 1, entry % 8, 1);
             leader.commit(
-                    new StorePendingCompact(now, "", "bills", CompactBatch.of(CompactBatches.command(sealed, now, 1))));
+                    new StorePendingBatch(now, "", "bills", CompactBatch.of(CompactBatches.command(sealed, now, 1))));
         }
         var unused = new DelayedMessageScheduler(
                 leader.proposals,

@@ -12,20 +12,20 @@ import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.CopyPendingToStore;
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.StorePending;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.filter.MessageFilter;
-import io.argosy.broker.state.group.ConsumeCommand;
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.queue.PublishOutcome;
 import io.argosy.broker.state.queue.QueueReader;
@@ -42,7 +42,7 @@ import io.argosy.raft.LogEntry;
 import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -142,7 +142,7 @@ class MessageSearchTest {
     }
 
     private static String id(int number) {
-        return MessageIds.text(7, MessageIds.seconds(1_700_000_000_000L), number);
+        return MessageIdFormatter.text(7, MessageIdFormatter.seconds(1_700_000_000_000L), number);
     }
 
     private Code send(String topic, String id, String key, SystemProperties.Builder more) {
@@ -190,7 +190,12 @@ class MessageSearchTest {
                     Map.of());
         }
         byte[] batch = builder.seal(new CompactBatchBuilder.HeaderFields(
-                        queueId, 7, first + 1, 1_700_000_000_000L, MessageIds.seconds(1_700_000_000_000L), first))
+                        queueId,
+                        7,
+                        first + 1,
+                        1_700_000_000_000L,
+                        MessageIdFormatter.seconds(1_700_000_000_000L),
+                        first))
                 .toByteBuffer()
                 .array();
         CompactBatch.stamp(
@@ -535,7 +540,7 @@ class MessageSearchTest {
     }
 
     private void consume(GroupQueueKey queue, ProgressChange... changes) {
-        leader.commit(new ConsumeCommand(
+        leader.commit(new UpdateConsumerProgress(
                 leader.nowMillis.get(),
                 List.of(queue.group()),
                 Stream.of(changes).map(change -> new QueueChange(queue, change)).toList()));
@@ -575,8 +580,11 @@ class MessageSearchTest {
                 messages.get(0).length * numbers.length);
         messages.forEach(message -> batch.add(ByteBuffer.wrap(message), 0, message.length, 0));
         PublishOutcome outcome = at.commit(
-                new StorePending(
-                        now, Collections.nCopies(numbers.length, new EnqueueCondition.Commit()), batch.build(), ""),
+                new StorePendingMessages(
+                        now,
+                        Collections.nCopies(numbers.length, new PendingReleaseCondition.Commit()),
+                        batch.build(),
+                        ""),
                 PublishOutcome.class);
         return IntStream.range(0, numbers.length).mapToObj(outcome::offset).toList();
     }
@@ -610,11 +618,11 @@ class MessageSearchTest {
         long now = leader.nowMillis.get();
         CompactBatch batch = CompactBatch.of(
                 CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), now, topicId("bills")));
-        long first = PendingMessage.ticket(leader.commit(new StorePendingCompact(now, "", "bills", batch)), 0);
+        long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(now, "", "bills", batch)), 0);
         assertThat(all("bills", "key1", true, 9)).containsExactly(batch.messageId(1));
 
         leader.commit(new CancelPendingMessage(now, first + 1, batch.topicId()));
-        leader.commit(new EnqueuePendingCompact(now + 5, first, batch));
+        leader.commit(new ReleasePendingBatch(now + 5, first, batch));
         for (int i = 2; i < 200; i++) {
             send("orders", i, "others");
         }

@@ -47,7 +47,7 @@ final class WatchedParts implements AutoCloseable {
                 leader.state(),
                 leader.leading(),
                 response -> seen("more"),
-                new ReplicaStopReports(CLOCK),
+                new ReplicaStopReasonExchange(CLOCK),
                 watched(TransactionCheckProgress.class, Optional.empty()),
                 watched(AdminDependencies.MessageLookup.class, Optional.empty()),
                 new ClientAuthorizer(SECRET, CLOCK),

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.leader.access.ClientNamespaces;
 import io.argosy.namesrv.registration.RoutesService;
-import io.argosy.namesrv.route.GroupFencingToken;
+import io.argosy.namesrv.route.RegistrationFencingToken;
 import io.argosy.namesrv.route.ReplicaRegistration;
 import io.argosy.namesrv.route.RouteTable;
 import io.argosy.namesrv.route.RouteTableSource;
@@ -109,7 +109,7 @@ final class BrokerGroupRouteCacheTest {
         session.full(
                 new ReplicaRegistration(
                         1,
-                        new GroupFencingToken(group, new UUID(7, group.hashCode()), 0, 3, Optional.of(1)),
+                        new RegistrationFencingToken(group, new UUID(7, group.hashCode()), 0, 3, Optional.of(1)),
                         List.of(ReplicaAddress.newBuilder()
                                 .setReplicaId(1)
                                 .setClientHost("127.0.0.1")

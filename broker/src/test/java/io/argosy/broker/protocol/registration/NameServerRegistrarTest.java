@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.namesrv.registration.RegistrationService;
-import io.argosy.namesrv.route.GroupRoute;
+import io.argosy.namesrv.route.BrokerGroupRoute;
 import io.argosy.namesrv.route.RouteTable;
 import io.argosy.proto.v1.EncryptionInfo;
 import io.argosy.proto.v1.GroupRetries;
@@ -219,7 +219,7 @@ final class NameServerRegistrarTest {
         assertThat(group(after).groupUuid()).isEqualTo(GROUP);
     }
 
-    private static GroupRoute group(NameServer server) {
+    private static BrokerGroupRoute group(NameServer server) {
         assertThat(server.table().groups()).hasSize(1);
         return server.table().groups().get(0);
     }
@@ -242,7 +242,7 @@ final class NameServerRegistrarTest {
                 SeparateNamespaces::getDefaultInstance,
                 retries::get,
                 who,
-                new RegistrationAgeTracker(dataFolder(dataFolder), System::nanoTime, InstantSource.system()),
+                new GroupNameTenureTracker(dataFolder(dataFolder), System::nanoTime, InstantSource.system()),
                 new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(5)));
         started.add(registrar);
         registrar.start();

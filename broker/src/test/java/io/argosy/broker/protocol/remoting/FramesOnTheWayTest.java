@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
-import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.ClientLanguageCodes;
 import io.argosy.server.remoting.RemotingFrame;
 import io.argosy.server.remoting.RemotingResponseCode;
 import io.argosy.server.remoting.RequestCode;
@@ -226,7 +226,7 @@ class FramesOnTheWayTest {
         RemotingFrame go = new RemotingFrame(
                 true,
                 RequestCode.SEND_BACK.number(),
-                ClientLanguages.number("GO"),
+                ClientLanguageCodes.number("GO"),
                 317,
                 1,
                 0,

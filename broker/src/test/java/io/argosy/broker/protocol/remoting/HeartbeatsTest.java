@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.remoting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.argosy.broker.api.MessageSelector;
+import io.argosy.broker.api.RawFilterExpression;
 import io.argosy.broker.log.RemotingMessageProperties;
 import io.argosy.proto.v1.ClassicGrpc;
 import io.argosy.proto.v1.WatchMembersRequest;
@@ -285,7 +285,7 @@ class HeartbeatsTest {
     }
 
     private Optional<String> sqlFilter(String group) {
-        return door.clients.filters.find(group, "t").map(MessageSelector::text);
+        return door.clients.filters.find(group, "t").map(RawFilterExpression::text);
     }
 
     /** Sessions that the leader rejects take memory, too. */

@@ -2,8 +2,8 @@ package io.argosy.broker.protocol.remoting;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.broker.leader.remoting.TopicNumbers;
-import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.server.remoting.ClientLanguageCodes;
 import io.argosy.server.remoting.EndTransactionHandler;
 import io.argosy.wire.route.RouteSource;
 import java.net.InetAddress;
@@ -98,13 +98,14 @@ class OffsetMessageIdsTest {
 
     @Test
     void onlyJavaClientsSince460GetAnIpv6Host() {
-        int java = ClientLanguages.number("JAVA");
+        int java = ClientLanguageCodes.number("JAVA");
 
-        assertThat(ClientLanguages.supportsIpv6Hosts(java, ClientLanguages.ordinal("4.6.0")))
+        assertThat(ClientLanguageCodes.supportsIpv6Hosts(java, ClientLanguageCodes.ordinal("4.6.0")))
                 .isTrue();
-        assertThat(ClientLanguages.supportsIpv6Hosts(java, ClientLanguages.ordinal("4.5.2")))
+        assertThat(ClientLanguageCodes.supportsIpv6Hosts(java, ClientLanguageCodes.ordinal("4.5.2")))
                 .isFalse();
-        assertThat(ClientLanguages.supportsIpv6Hosts(ClientLanguages.number("CPP"), ClientLanguages.ordinal("4.9.8")))
+        assertThat(ClientLanguageCodes.supportsIpv6Hosts(
+                        ClientLanguageCodes.number("CPP"), ClientLanguageCodes.ordinal("4.9.8")))
                 .isFalse();
     }
 
@@ -114,7 +115,7 @@ class OffsetMessageIdsTest {
 
     @Test
     void positionsWithATopicArePositiveAndDifferFromAllWithout() {
-        for (int topicNumber : List.of(1, TopicNumbers.MAX)) {
+        for (int topicNumber : List.of(1, OffsetIdTopicNumbers.MAX)) {
             for (MessageQueuePosition place : List.of(
                     new MessageQueuePosition(false, 0, 0), new MessageQueuePosition(false, 1023, (1L << 36) - 1))) {
                 assertThat(OffsetMessageIds.position(topicNumber, place))
@@ -151,14 +152,14 @@ class OffsetMessageIdsTest {
 
     @Test
     void topicNumbersAreReversibleAndDifferBetweenBrokerGroups() {
-        assertThat(IntStream.range(0, TopicNumbers.MAX)).allMatch(topicId -> {
-            int number = TopicNumbers.number("g1", topicId);
+        assertThat(IntStream.range(0, OffsetIdTopicNumbers.MAX)).allMatch(topicId -> {
+            int number = OffsetIdTopicNumbers.number("g1", topicId);
             return number >= 1
-                    && number <= TopicNumbers.MAX
-                    && TopicNumbers.topicId("g1", number) == topicId
-                    && TopicNumbers.topicId("g2", number) != topicId;
+                    && number <= OffsetIdTopicNumbers.MAX
+                    && OffsetIdTopicNumbers.topicId("g1", number) == topicId
+                    && OffsetIdTopicNumbers.topicId("g2", number) != topicId;
         });
-        assertThat(TopicNumbers.number("g1", TopicNumbers.MAX)).isEqualTo(TopicNumbers.UNKNOWN);
+        assertThat(OffsetIdTopicNumbers.number("g1", OffsetIdTopicNumbers.MAX)).isEqualTo(OffsetIdTopicNumbers.UNKNOWN);
     }
 
     @Test

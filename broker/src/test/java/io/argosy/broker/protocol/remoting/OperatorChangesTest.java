@@ -20,7 +20,7 @@ import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.PullMessageRequest;
 import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.server.remoting.ClientLanguages;
+import io.argosy.server.remoting.ClientLanguageCodes;
 import io.argosy.server.remoting.RemotingFrame;
 import io.argosy.server.remoting.RemotingJson;
 import io.argosy.server.remoting.RemotingResponseCode;
@@ -136,7 +136,8 @@ class OperatorChangesTest {
 
     private void sendAsCpp(int code, Map<String, String> fields, String text) throws IOException {
         ByteString body = ByteString.copyFromUtf8(text);
-        RemotingFrame frame = new RemotingFrame(true, code, ClientLanguages.number("CPP"), 63, 1, 0, "", fields, body);
+        RemotingFrame frame =
+                new RemotingFrame(true, code, ClientLanguageCodes.number("CPP"), 63, 1, 0, "", fields, body);
         client.socket.getOutputStream().write(frame.encodeHead());
         client.socket.getOutputStream().write(body.toByteArray());
     }

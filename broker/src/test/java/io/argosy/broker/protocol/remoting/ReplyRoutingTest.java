@@ -97,7 +97,7 @@ class ReplyRoutingTest {
 
     /** Returns the properties that a consumer sees. */
     private static Map<String, String> delivered(Map<String, String> sent, RouteSource receiver) {
-        Message stored = ReplyHandler.withBrokerGroup(Message.getDefaultInstance(), sent, receiver);
+        Message stored = RequestReplyForwarder.withBrokerGroup(Message.getDefaultInstance(), sent, receiver);
         Map<String, String> properties = new HashMap<>(sent);
         properties.putAll(RemotingMessageCodec.properties(
                 stored, RemotingMessageProperties.of(stored), RemotingRouteHandler.CLUSTER));

@@ -2,7 +2,7 @@ package io.argosy.broker.protocol.remoting;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
-import io.argosy.broker.leader.remoting.TopicNumbers;
+import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
 import io.argosy.broker.protocol.rocketmq.ForwardingBrokerApi;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
@@ -50,7 +50,7 @@ final class TestDoor implements AutoCloseable {
             List.of(replica(1, false), replica(2, true), replica(3, true)),
             Optional.empty());
 
-    static final TopicNumbers NO_TOPICS = new TopicNumbers() {
+    static final OffsetIdTopicNumbers NO_TOPICS = new OffsetIdTopicNumbers() {
         @Override
         public boolean areEnabled() {
             return false;
@@ -172,9 +172,9 @@ final class TestDoor implements AutoCloseable {
                 () -> Namespaces.NONE,
                 keys,
                 () -> time.instant().plus(later));
-        RemotingHandlers handlers = new RemotingHandlers(
+        RemotingHandlerWiring handlers = new RemotingHandlerWiring(
                 common,
-                new RemotingHandlers.Dependencies(
+                new RemotingHandlerWiring.Dependencies(
                         self,
                         "g1",
                         (topic, queueId) -> new QueueBoundsLookup.Bounds(0, 0),

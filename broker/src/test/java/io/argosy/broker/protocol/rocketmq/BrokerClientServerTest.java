@@ -287,7 +287,7 @@ final class BrokerClientServerTest {
         group.cutOff(1);
         ListenableFuture<SendMessageResponse> held = client.future().sendMessage(ToyClient.send("m2"));
         awaitHeld(1);
-        group.replica(1).timers.pass(ClientPortController.ISOLATED_LEADER_MAX);
+        group.replica(1).timers.pass(LeaderlessPortCloser.ISOLATED_LEADER_MAX);
 
         // Only a call that was held to the end would be told to wait before it is repeated.
         assertThat(held.get().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
@@ -552,7 +552,7 @@ final class BrokerClientServerTest {
         ToyClient client = clientOf(1);
         HeartbeatRequest heartbeat =
                 HeartbeatRequest.newBuilder().setClientType(ClientType.PRODUCER).build();
-        for (int i = 0; i < ClientIdLimiter.PER_CONNECTION_MAX; i++) {
+        for (int i = 0; i < ClientIdCountLimiter.PER_CONNECTION_MAX; i++) {
             assertThat(client.as("c" + i).heartbeat(heartbeat).getStatus().getCode())
                     .isEqualTo(Code.OK);
         }
@@ -569,7 +569,7 @@ final class BrokerClientServerTest {
     void aConnectionMayBringOnlySoManyClients() {
         group.elect(1);
         ToyClient client = clientOf(1);
-        for (int i = 0; i < ClientIdLimiter.PER_CONNECTION_MAX; i++) {
+        for (int i = 0; i < ClientIdCountLimiter.PER_CONNECTION_MAX; i++) {
             assertThat(client.as("c" + i)
                             .sendMessage(ToyClient.send("m" + i))
                             .getStatus()

@@ -1,13 +1,13 @@
 package io.argosy.broker.protocol.rocketmq;
 
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.raft.ReplicaId;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A view of the leader that a test sets. */
-final class ToyLeadership implements Leadership {
+final class ToyLeadership implements LeadershipView {
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile View view = View.NONE;

@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.quota.QuotaMeter;
 import io.argosy.broker.leader.quota.UserQuotaRegistry;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.protocol.rocketmq.BrokerClientServer.Dependencies;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.MessageFlow;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod.NoLeaderResponse;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SendMessageResponse;
@@ -94,7 +94,7 @@ final class ToyReplica {
                 new Routes(),
                 Map.of(
                         "SendMessage",
-                        new LeaderMethod(
+                        new LeaderOnlyRpcMethod(
                                 (context, request, sink) -> {
                                     lastSend = Optional.of(context);
                                     lead(answer -> store.send(request, answer), sink);
@@ -102,7 +102,7 @@ final class ToyReplica {
                                 MessageFlow.IN,
                                 NoLeaderResponse.SEND_AGAIN),
                         "ReceiveMessage",
-                        new LeaderMethod(
+                        new LeaderOnlyRpcMethod(
                                 (context, request, sink) -> {
                                     lastReceive = Optional.of(context);
                                     lead(answer -> store.receive(request, answer), sink);
@@ -110,12 +110,12 @@ final class ToyReplica {
                                 MessageFlow.OUT,
                                 NoLeaderResponse.NO_MESSAGE),
                         "AckMessage",
-                        new LeaderMethod(
+                        new LeaderOnlyRpcMethod(
                                 (context, request, sink) -> lead(answer -> store.ack(request, answer), sink),
                                 MessageFlow.NONE,
                                 NoLeaderResponse.REPEAT),
                         "ChangeInvisibleDuration",
-                        new LeaderMethod(
+                        new LeaderOnlyRpcMethod(
                                 (context, request, sink) -> lead(answer -> {}, sink),
                                 MessageFlow.NONE,
                                 NoLeaderResponse.REPEAT)),
@@ -225,7 +225,7 @@ final class ToyReplica {
     private final class Routes implements RouteSource {
         @Override
         public List<BrokerGroup> groups() {
-            Leadership.View view = leadership.view();
+            LeadershipView.View view = leadership.view();
             return List.of(new BrokerGroup(
                     "g1",
                     Optional.empty(),

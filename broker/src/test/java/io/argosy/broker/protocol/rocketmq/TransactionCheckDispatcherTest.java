@@ -7,8 +7,8 @@ import io.argosy.proto.v1.ProducerQuestion;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.session.ClientKey;
 import io.argosy.server.session.ClientSessionAuthorizer;
-import io.argosy.server.session.ProducerStreams;
 import io.argosy.server.session.TelemetryStreamHandler.OfferResult;
+import io.argosy.server.session.TransactionCheckStreams;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,7 +27,7 @@ class TransactionCheckDispatcherTest {
     private final List<List<Long>> rounds = new ArrayList<>();
 
     private final TransactionCheckDispatcher questions = new TransactionCheckDispatcher(
-            new ProducerStreams() {
+            new TransactionCheckStreams() {
                 @Override
                 public Set<String> topics() {
                     return Set.copyOf(topics.values());

@@ -9,7 +9,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.queue.MessageRun;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.CorruptEntryException;
@@ -74,7 +74,7 @@ class FetchDiskReaderTest {
 
     /** Returns the number of runs in a response, after checking that all its entries are intact at the end. */
     private int fetch(int queueId, long offset) {
-        List<MessageRun> runs = leader.queues.locate(1, queueId, offset, Integer.MAX_VALUE);
+        List<ConsecutiveMessageRange> runs = leader.queues.locate(1, queueId, offset, Integer.MAX_VALUE);
         FetchDiskReader disk = new FetchDiskReader(runs, cache, this::read);
         List<LogEntry> entries = new ArrayList<>();
         for (int i = 0; i < runs.size() && i == entries.size(); i++) {

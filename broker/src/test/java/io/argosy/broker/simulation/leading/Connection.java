@@ -3,7 +3,7 @@ package io.argosy.broker.simulation.leading;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.argosy.broker.api.CallContext;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.protocol.rocketmq.RetriedSendResponseRewriter;
 import io.argosy.proto.v2.Status;
@@ -157,7 +157,7 @@ final class Connection {
         if (!open) {
             return;
         }
-        Leadership.View view = at.view();
+        LeadershipView.View view = at.view();
         Optional<Life> leader =
                 view.self() ? Optional.of(at) : view.leader().flatMap(id -> world.reach(at.machine(), id));
         boolean known = view.self() || view.leader().isPresent();

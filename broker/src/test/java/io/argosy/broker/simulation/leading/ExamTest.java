@@ -39,7 +39,7 @@ class ExamTest {
                 new Fault(
                         Rule.FULL_SPEED,
                         "a success does not end the backoff",
-                        "leader/leases/FailureBackoff.java",
+                        "leader/leases/FailingConsumerBackoff.java",
                         "if (!failed.isEmpty()) {",
                         "if (failed.size() < 0) {",
                         1_254_422),
@@ -75,7 +75,7 @@ class ExamTest {
                         Rule.LOST_RESPONSE,
                         "a consumer that renews gets the acknowledgement timeout as its first lease",
                         "leader/consume/ReceiveOperation.java",
-                        "leaseMillis = LeaseRenewal.LEASE.toMillis();",
+                        "leaseMillis = LeaseRenewalTerms.LEASE.toMillis();",
                         "leaseMillis = consuming.policies().ackTimeout(group, topic.isFifo()).toMillis();",
                         896_001),
                 new Fault(
@@ -88,7 +88,7 @@ class ExamTest {
                 new Fault(
                         Rule.AGAIN,
                         "a renewal does not extend the lease",
-                        "leader/leases/PushLeases.java",
+                        "leader/leases/PushLeaseAdjuster.java",
                         "delivery.lease.renewed(untilMillis)",
                         "delivery.lease.renewed(nowMillis)",
                         896_001),
@@ -166,7 +166,7 @@ class ExamTest {
                         Rule.NOT_EARLY,
                         "below level 9 a delayed message is due when it comes",
                         "state/pending/PendingMessageTable.java",
-                        "until instanceof EnqueueCondition.Time time ? time.millis() : entryTimeMillis,",
+                        "until instanceof PendingReleaseCondition.Time time ? time.millis() : entryTimeMillis,",
                         "entryTimeMillis,",
                         7),
                 new Fault(
@@ -214,7 +214,7 @@ class ExamTest {
                 new Fault(
                         Rule.GROUP_WAITS,
                         "a failover shortens a lease that was confirmed",
-                        "leader/leases/PushLeases.java",
+                        "leader/leases/PushLeaseAdjuster.java",
                         "if (known.lease.isUnconfirmed()) {",
                         "if (known.lease.autoRenew()) {",
                         27_955_201),
@@ -235,7 +235,7 @@ class ExamTest {
                 new Fault(
                         Rule.GROUP_WAITS,
                         "a message group goes on while one of its messages is in work",
-                        "leader/leases/MessageGroupScheduler.java",
+                        "leader/leases/FifoDeliveryScheduler.java",
                         "return group.out == 0 && ",
                         "return ",
                         1),
@@ -256,14 +256,14 @@ class ExamTest {
                 new Fault(
                         Rule.LETTER,
                         "a message becomes a dead letter one attempt too early",
-                        "leader/leases/ConsumerGroupPolicies.java",
+                        "leader/leases/DeliverySettingsResolver.java",
                         "&& attempt >= applied",
                         "&& attempt + 1 >= applied",
                         2),
                 new Fault(
                         Rule.LETTER,
                         "a message becomes a dead letter three attempts too late",
-                        "leader/leases/ConsumerGroupPolicies.java",
+                        "leader/leases/DeliverySettingsResolver.java",
                         "&& attempt >= applied",
                         "&& attempt - 3 >= applied",
                         2),
@@ -312,14 +312,14 @@ class ExamTest {
                 new Fault(
                         Rule.PAUSED,
                         "a pause begins when it should end",
-                        "leader/leases/ConsumerGroupPolicies.java",
+                        "leader/leases/DeliverySettingsResolver.java",
                         ".filter(pause -> nowMillis < pause.untilMillis())",
                         ".filter(pause -> nowMillis > pause.untilMillis())",
                         6),
                 new Fault(
                         Rule.ALL_FAIL,
                         "a group in which everything fails gets one message after the other",
-                        "leader/leases/FailureBackoff.java",
+                        "leader/leases/FailingConsumerBackoff.java",
                         "nextTrialMillis = steadyMillis.getAsLong() + TRIAL_MILLIS;",
                         "nextTrialMillis = steadyMillis.getAsLong();",
                         22),
@@ -327,7 +327,7 @@ class ExamTest {
                         Rule.ALL_FAIL,
                         "what is refused counts although the group waits",
                         "leader/leases/LeaseTable.java",
-                        "refused && backoff.isActive() ? handle.attempt() - 1 : handle.attempt();",
+                        "rejected && backoff.isActive() ? handle.attempt() - 1 : handle.attempt();",
                         "handle.attempt();",
                         22),
                 new Fault(

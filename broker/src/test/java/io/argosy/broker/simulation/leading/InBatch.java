@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.BatchWrites;
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
+import io.argosy.broker.protocol.rocketmq.ErrorStatusMapper;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.proto.v1.ProduceOutcome;
@@ -14,7 +14,7 @@ import io.argosy.proto.v1.ProduceRequest;
 import io.argosy.proto.v2.Code;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -31,11 +31,11 @@ final class InBatch {
     private InBatch() {}
 
     static String id(int request, int ordinal) {
-        return MessageIds.text(request, 0, ordinal);
+        return MessageIdFormatter.text(request, 0, ordinal);
     }
 
     static boolean is(Sent sent) {
-        return sent.id().length() == MessageIds.LENGTH;
+        return sent.id().length() == MessageIdFormatter.LENGTH;
     }
 
     static ProduceRequest request(World world, List<Sent> messages, int queueId) {
@@ -61,7 +61,7 @@ final class InBatch {
         return sent.half() ? CompactBatch.HALF : world.timeOfDayMillis(sent.dueMillis());
     }
 
-    static LeaderRpcHandler at(LeaderLayer leading) {
+    static LeaderRpcHandler at(LeaderWiring leading) {
         return LeaderRpcHandler.reading(ProduceRequest.parser(), (context, request, sink) -> {
             byte[] batch = request.getBatches(0).toByteArray();
             BatchWrites.publish(leading.batchPublisher(), context, request.getTopic(), batch, outcome -> {
@@ -72,7 +72,7 @@ final class InBatch {
                             .setTopicId(CompactBatch.stampedTopicId(batch, 0));
                 } else if (outcome.error().isPresent()) {
                     answer.setCode(
-                            ErrorStatuses.code(outcome.error().get().code()).getNumber());
+                            ErrorStatusMapper.code(outcome.error().get().code()).getNumber());
                 } else {
                     outcome.end(sink);
                     return;

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.argosy.broker.BatchWrites;
 import io.argosy.broker.api.BatchPublisher;
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
-import io.argosy.broker.protocol.rocketmq.ErrorStatuses;
+import io.argosy.broker.protocol.rocketmq.ErrorStatusMapper;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.simulation.judge.Sent;
@@ -62,7 +62,7 @@ final class InManyBatches {
     }
 
     /** The correlation counts the attempts. In every second attempt, each batch gets a log entry of its own. */
-    static LeaderRpcHandler at(LeaderLayer leading) {
+    static LeaderRpcHandler at(LeaderWiring leading) {
         return LeaderRpcHandler.reading(ProduceRequest.parser(), (context, request, sink) -> {
             int claimedCount = request.getCorrelation() % 2 == 0 ? 1 : InboundProduceRequest.BATCHES_MAX;
             BatchPublisher.Writer publishing =
@@ -90,8 +90,8 @@ final class InManyBatches {
                         ProduceOutcome.newBuilder().setCode(Code.OK_VALUE).setBaseOffset(stored.result()));
             } else if (outcome.error().isPresent()) {
                 response.addOutcomes(ProduceOutcome.newBuilder()
-                        .setCode(
-                                ErrorStatuses.code(outcome.error().get().code()).getNumber()));
+                        .setCode(ErrorStatusMapper.code(outcome.error().get().code())
+                                .getNumber()));
             } else {
                 outcome.end(sink);
                 return;

@@ -4,7 +4,7 @@ import io.argosy.proto.v1.RenewLeasesRequest;
 import io.argosy.proto.v1.RenewLeasesResponse;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +32,7 @@ final class LeaseRenewer {
         held.put(ReadingClient.handleOf(message), ReadingClient.idOf(message));
         if (!scheduled) {
             scheduled = true;
-            consumer.after(LeaseRenewal.INTERVAL.toNanos(), this::renew);
+            consumer.after(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
         }
     }
 
@@ -68,7 +68,7 @@ final class LeaseRenewer {
                         report(handles, responses.get(0).getEndedList(), sentMillis);
                     }
                     if (code == Code.OK || code == Code.UNSUPPORTED) {
-                        consumer.after(LeaseRenewal.INTERVAL.toNanos(), this::renew);
+                        consumer.after(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
                     } else {
                         retry.run();
                     }
@@ -87,7 +87,9 @@ final class LeaseRenewer {
                 held.remove(handle);
                 consumer.world.judge().leaseEnded(consumer.name, id, handle);
             } else {
-                consumer.world.judge().renewed(consumer.name, id, handle, sentMillis + LeaseRenewal.LEASE.toMillis());
+                consumer.world
+                        .judge()
+                        .renewed(consumer.name, id, handle, sentMillis + LeaseRenewalTerms.LEASE.toMillis());
             }
         }
     }

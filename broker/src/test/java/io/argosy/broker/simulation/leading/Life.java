@@ -3,20 +3,20 @@ package io.argosy.broker.simulation.leading;
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 
 import io.argosy.broker.leader.LeaderExecutors;
-import io.argosy.broker.leader.LeaderLayer;
+import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.Leadership;
+import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.leases.EventLoop;
-import io.argosy.broker.leader.publish.RemoteTopicLocator;
+import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.session.TransactionCheckSource;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import io.argosy.broker.leader.upgrade.FeatureLevelHold;
 import io.argosy.broker.log.MessageLog;
-import io.argosy.broker.protocol.rocketmq.LeaderMethod;
 import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
 import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.ReplicatedState;
@@ -26,7 +26,7 @@ import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ClientReport;
 import io.argosy.proto.v1.ProducerQuestion;
-import io.argosy.raft.GroupClock;
+import io.argosy.raft.MajorityWallClock;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.process.ComponentLifecycle;
@@ -61,9 +61,9 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
     private final ReplicaLog log;
     private final ReplicatedState state;
     private final ComponentLifecycle lifecycle = new ComponentLifecycle();
-    private final LeaderLayer leading;
-    private final Map<String, LeaderMethod> calls;
-    private final GroupClock clock;
+    private final LeaderWiring leading;
+    private final Map<String, LeaderOnlyRpcMethod> calls;
+    private final MajorityWallClock clock;
     private final long nanoOffset;
     private final Deque<Runnable> held = new ArrayDeque<>();
     private boolean alive = true;
@@ -71,7 +71,7 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
     /** Questions that producers got here since the last report. */
     private List<Long> asked = List.of();
 
-    private Leadership.View reportedTo = Leadership.View.NONE;
+    private LeadershipView.View reportedTo = LeadershipView.View.NONE;
 
     Life(World world, Machine machine, InMemoryStateStore store, long firstIndex, SplittableRandom random) {
         this.world = world;
@@ -80,10 +80,10 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
         this.nanoOffset = random.nextLong(1L << 40);
         this.log = new ReplicaLog(world.group(), this, random.split());
         this.state = ReplicatedState.of(store);
-        this.clock = new GroupClock(machine, this::nanoTime);
+        this.clock = new MajorityWallClock(machine, this::nanoTime);
         clock.remember(state.machine().entryTimeMillis());
-        this.leading = new LeaderLayer(
-                new LeaderLayer.Dependencies(
+        this.leading = new LeaderWiring(
+                new LeaderWiring.Dependencies(
                         "g1",
                         machine.id(),
                         log,
@@ -99,7 +99,7 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
                         this,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         new LeaderMemoryBudget(64 << 20),
-                        RemoteTopicLocator.NONE,
+                        TopicAutoCreateGuard.NONE,
                         everything(),
                         clock,
                         clock::isCompared,
@@ -163,11 +163,11 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
         return state;
     }
 
-    LeaderLayer leading() {
+    LeaderWiring leading() {
         return leading;
     }
 
-    Leadership.View view() {
+    LeadershipView.View view() {
         return leading.leadership().view();
     }
 
@@ -197,13 +197,13 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
     /** As replicas tell the leader of their clients. */
     private void report() {
         leading.clients().expire();
-        Leadership.View view = view();
+        LeadershipView.View view = view();
         Optional<ReplicaId> leader = view.leader().filter(id -> !view.self());
         if (leader.isPresent()) {
             boolean everything = !view.equals(reportedTo);
             var report = leading.clients().report(everything);
             Optional<Life> to = world.reach(machine, leader.get());
-            reportedTo = to.isPresent() ? view : Leadership.View.NONE;
+            reportedTo = to.isPresent() ? view : LeadershipView.View.NONE;
             to.ifPresent(life ->
                     life.run(world.group().delay(), () -> life.leading.clients().merge(report)));
         }
@@ -213,7 +213,7 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
     /** Gets questions for the producers that are connected here, as production does. */
     private void askProducers() {
         run(world.rest(REPORT_NANOS), this::askProducers);
-        Leadership.View view = view();
+        LeadershipView.View view = view();
         Optional<Life> leader = view.self() ? Optional.of(this) : view.leader().flatMap(id -> world.reach(machine, id));
         List<Producer> producers = world.producersAt(this);
         if (leader.isEmpty() || producers.isEmpty()) {

@@ -21,7 +21,7 @@ import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.wire.batch.RecallHandles;
+import io.argosy.wire.batch.RecallHandleCodec;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -179,7 +179,7 @@ final class Producer extends ClientProcess {
         for (int i = 0; i < task.sent.size(); i++) {
             Sent sent = task.sent.get(i);
             world.judge().stored(sent.id(), -1);
-            String handle = RecallHandles.text(
+            String handle = RecallHandleCodec.text(
                     "g1", stored.getTopicId(), InBatch.dueMillis(world, sent), stored.getBaseOffset() + i, sent.id());
             SendResultEntry entry = SendResultEntry.newBuilder()
                     .setTransactionId(handle)

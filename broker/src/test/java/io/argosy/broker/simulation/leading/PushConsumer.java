@@ -7,7 +7,7 @@ import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.server.session.ClientKind;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,12 +71,12 @@ final class PushConsumer extends ReadingClient {
     @Override
     long leaseMillisMax(String topic) {
         return renews && world.plan().hasAckTimeouts()
-                ? LeaseRenewal.LEASE.toMillis()
+                ? LeaseRenewalTerms.LEASE.toMillis()
                 : world.plan().ackTimeoutMillis(group, topic);
     }
 
     private long leaseMillisMin(String topic) {
-        return renews ? LeaseRenewal.LEASE.toMillis() : world.plan().ackTimeoutMillis(group, topic);
+        return renews ? LeaseRenewalTerms.LEASE.toMillis() : world.plan().ackTimeoutMillis(group, topic);
     }
 
     private LeaseRenewer renewer(String topic) {
@@ -116,7 +116,7 @@ final class PushConsumer extends ReadingClient {
                 .setAttemptId(attempt);
         long polledMillis = world.time().millis();
         receive(
-                renews ? LeaseRenewal.announce(request) : request,
+                renews ? LeaseRenewalTerms.announce(request) : request,
                 topic,
                 assignment,
                 POLL_MILLIS,

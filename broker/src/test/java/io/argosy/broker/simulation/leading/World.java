@@ -19,7 +19,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.ResolveDeletion;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
@@ -561,7 +561,7 @@ final class World {
 
     private void undelete(TopicView topic) {
         operate(
-                now -> ResolveDeletion.ofTopic(now, topic.topicId(), UndoWindow.Action.BACK, 0, 0, topic.name()),
+                now -> RestoreOrPurgeDeleted.ofTopic(now, topic.topicId(), UndoWindow.Action.BACK, 0, 0, topic.name()),
                 index -> lookAtReturn(topic, index));
     }
 

@@ -65,13 +65,13 @@ class CommandsTest {
 
     @Test
     void filtersOfAGroupHaveTheirLayout() {
-        RetainFilters keep = new RetainFilters(
+        StoreConsumerFilters keep = new StoreConsumerFilters(
                 1, "g", 7, List.of(new RetainedFilter(false, "a", 258), new RetainedFilter(true, "b = 'é'", 0)));
 
         assertThat(hex(keep.encode()))
                 .isEqualTo("1001" + "0000000000000001" + "0001" + "67" + "00000007" + "0002" + "0000000000000102" + "00"
                         + "0001" + "61" + "0000000000000000" + "01" + "0008" + "62203d2027c3a927");
-        assertThat(RetainFilters.decode(keep.encode())).isEqualTo(keep);
+        assertThat(StoreConsumerFilters.decode(keep.encode())).isEqualTo(keep);
     }
 
     @Test
@@ -107,20 +107,20 @@ class CommandsTest {
 
     @Test
     void whatWaitsHasItsLayoutAndAHalfMessageNoTime() {
-        StorePending hold = new StorePending(
-                1, List.of(new EnqueueCondition.Time(258), new EnqueueCondition.Commit()), batch(), "");
+        StorePendingMessages hold = new StorePendingMessages(
+                1, List.of(new PendingReleaseCondition.Time(258), new PendingReleaseCondition.Commit()), batch(), "");
 
         assertThat(hex(hold.encode()))
                 .isEqualTo("0901" + "0000000000000001" + "0002" + "0000000000000102" + "0000000000000000"
                         + hex(batch().encode()));
-        assertThat(StorePending.decode(hold.encode()).conditions()).isEqualTo(hold.conditions());
-        StorePending ofUser = new StorePending(
-                1, List.of(new EnqueueCondition.Commit(), new EnqueueCondition.Commit()), batch(), "ab");
+        assertThat(StorePendingMessages.decode(hold.encode()).conditions()).isEqualTo(hold.conditions());
+        StorePendingMessages ofUser = new StorePendingMessages(
+                1, List.of(new PendingReleaseCondition.Commit(), new PendingReleaseCondition.Commit()), batch(), "ab");
         assertThat(hex(ofUser.encode()))
                 .isEqualTo("0902" + "0000000000000001" + "0002" + "00".repeat(16) + "0002" + "6162"
                         + hex(batch().encode()));
-        assertThat(StorePending.decode(ofUser.encode()).user()).isEqualTo("ab");
-        assertThatThrownBy(() -> new EnqueueCondition.Time(0)).isInstanceOf(IllegalArgumentException.class);
+        assertThat(StorePendingMessages.decode(ofUser.encode()).user()).isEqualTo("ab");
+        assertThatThrownBy(() -> new PendingReleaseCondition.Time(0)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.state.message.MessageScanner;
+import io.argosy.broker.state.message.ProtoMessageValidator;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SystemProperties;
@@ -19,8 +19,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class MessageFilterTest {
 
-    private static MessageScanner message(String tag) {
-        MessageScanner scan = new MessageScanner();
+    private static ProtoMessageValidator message(String tag) {
+        ProtoMessageValidator scan = new ProtoMessageValidator();
         SystemProperties.Builder system =
                 SystemProperties.newBuilder().addKeys("k1").addKeys("k2").setMessageId("0A1B");
         if (!tag.isEmpty()) {

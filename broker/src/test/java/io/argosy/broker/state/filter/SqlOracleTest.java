@@ -69,7 +69,7 @@ class SqlOracleTest {
      * Whether the official server goes by the left side of one of its equations: a value there and none on the right,
      * or a truth and another constant.
      */
-    private static boolean isOneSided(SqlNode node, FilterProperties message) throws ReflectiveOperationException {
+    private static boolean isOneSided(SqlNode node, MessagePropertyLookup message) throws ReflectiveOperationException {
         if (node instanceof SqlNode.Equal equal) {
             Object left = equal.left().evaluate(message);
             Object right = equal.right().evaluate(message);
@@ -95,7 +95,7 @@ class SqlOracleTest {
             String first = "(" + unary(1) + ")";
             String second = "(" + unary(1) + ")";
             Map<String, String> message = message();
-            FilterProperties properties = name -> Optional.ofNullable(message.get(name));
+            MessagePropertyLookup properties = name -> Optional.ofNullable(message.get(name));
 
             Optional<Object> value = parsed(first + word + second).map(node -> node.evaluate(properties));
 

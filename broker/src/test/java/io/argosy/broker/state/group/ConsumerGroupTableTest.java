@@ -3,12 +3,12 @@ package io.argosy.broker.state.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
 import io.argosy.broker.state.group.ProgressChange.Acked;
 import io.argosy.broker.state.group.ProgressChange.Advanced;
 import io.argosy.broker.state.group.ProgressChange.Leased;
 import io.argosy.broker.state.group.ProgressChange.Opened;
 import io.argosy.broker.state.group.ProgressChange.PullCommitted;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.store.StateStore;
 import java.nio.ByteBuffer;
@@ -30,7 +30,7 @@ class ConsumerGroupTableTest {
     @Test
     void commandSurvivesItsBytes() {
         Lease lease = new Lease(2, 1_700_000_000_000L, 9L << 32 | 4, "host@1@0@x", -12345, true);
-        ConsumeCommand command = new ConsumeCommand(
+        UpdateConsumerProgress command = new UpdateConsumerProgress(
                 1_700_000_000_123L,
                 List.of("empty", "group"),
                 List.of(
@@ -43,7 +43,7 @@ class ConsumerGroupTableTest {
                         new QueueChange(QUEUE, new Advanced(20)),
                         new QueueChange(QUEUE, new PullCommitted(99))));
 
-        assertThat(ConsumeCommand.decode(command.encode())).isEqualTo(command);
+        assertThat(UpdateConsumerProgress.decode(command.encode())).isEqualTo(command);
     }
 
     @Test
@@ -57,7 +57,7 @@ class ConsumerGroupTableTest {
                 new QueueChange(QUEUE, new Leased(10, 3, inWork)),
                 new QueueChange(QUEUE, new Leased(11, 1, refused)));
 
-        apply(applied, store, new ConsumeCommand(1, List.of("group"), changes));
+        apply(applied, store, new UpdateConsumerProgress(1, List.of("group"), changes));
 
         ConsumerGroupTable reopened = progressOf(store, topicId -> true, readable(0, 100));
         assertThat(reopened.copyOf(QUEUE).orElseThrow().leases().values()).containsExactly(inWork, refused, inWork);
@@ -65,7 +65,7 @@ class ConsumerGroupTableTest {
 
     @Test
     void bytesOfAnotherKindAreRefused() {
-        assertThatThrownBy(() -> ConsumeCommand.decode(ByteBuffer.wrap(new byte[20])))
+        assertThatThrownBy(() -> UpdateConsumerProgress.decode(ByteBuffer.wrap(new byte[20])))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -74,8 +74,8 @@ class ConsumerGroupTableTest {
         MapStore store = new MapStore();
         ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 0));
 
-        apply(applied, store, new ConsumeCommand(1000, List.of("b", "a"), List.of()));
-        apply(applied, store, new ConsumeCommand(2000, List.of("a", "c"), List.of()));
+        apply(applied, store, new UpdateConsumerProgress(1000, List.of("b", "a"), List.of()));
+        apply(applied, store, new UpdateConsumerProgress(2000, List.of("a", "c"), List.of()));
 
         assertThat(applied.groups()).containsExactly("a", "b", "c");
         assertThat(applied.group("b").orElseThrow().groupId()).isEqualTo(1);
@@ -95,7 +95,7 @@ class ConsumerGroupTableTest {
         apply(
                 applied,
                 store,
-                new ConsumeCommand(
+                new UpdateConsumerProgress(
                         1,
                         List.of("group"),
                         List.of(
@@ -118,7 +118,7 @@ class ConsumerGroupTableTest {
         apply(
                 applied,
                 store,
-                new ConsumeCommand(
+                new UpdateConsumerProgress(
                         1,
                         List.of("group"),
                         List.of(
@@ -132,7 +132,10 @@ class ConsumerGroupTableTest {
             assertThat(queue.deletedUnread()).isEqualTo(30);
         });
 
-        apply(applied, store, new ConsumeCommand(999, List.of(), List.of(new QueueChange(QUEUE, new Advanced(50)))));
+        apply(
+                applied,
+                store,
+                new UpdateConsumerProgress(999, List.of(), List.of(new QueueChange(QUEUE, new Advanced(50)))));
 
         assertThat(only(applied.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(55);
@@ -150,13 +153,17 @@ class ConsumerGroupTableTest {
             apply(
                     applied,
                     store,
-                    new ConsumeCommand(1, List.of("group"), List.of(new QueueChange(QUEUE, new Acked(first, count)))));
+                    new UpdateConsumerProgress(
+                            1, List.of("group"), List.of(new QueueChange(QUEUE, new Acked(first, count)))));
         }
         ConsumerGroupTable restarted = progressOf(store, topicId -> true, readable(0, 3_000_000));
         assertThat(restarted.copyOf(QUEUE)).isEqualTo(applied.copyOf(QUEUE));
         assertThat(only(restarted.group("group")).lag()).isEqualTo(1);
 
-        apply(restarted, store, new ConsumeCommand(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(0, 1)))));
+        apply(
+                restarted,
+                store,
+                new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(0, 1)))));
 
         assertThat(store.map(StateStore.Family.PROGRESS)).hasSize(1);
         assertThat(only(progressOf(store, topicId -> true, readable(0, 3_000_000))
@@ -173,7 +180,7 @@ class ConsumerGroupTableTest {
         apply(
                 applied,
                 store,
-                new ConsumeCommand(
+                new UpdateConsumerProgress(
                         2000,
                         List.of("group"),
                         List.of(
@@ -188,7 +195,10 @@ class ConsumerGroupTableTest {
     void aGroupThatPullsHasReadWhatItCommitted() {
         MapStore store = new MapStore();
         ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(50, 100));
-        apply(applied, store, new ConsumeCommand(1, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(30)))));
+        apply(
+                applied,
+                store,
+                new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(30)))));
 
         assertThat(only(applied.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(30);
@@ -198,7 +208,10 @@ class ConsumerGroupTableTest {
         assertThat(applied.unread(QUEUE.topicId()))
                 .containsExactly(new ConsumerGroupViews.FirstUnreadOffset("group", 5, 30));
 
-        apply(applied, store, new ConsumeCommand(2, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(60)))));
+        apply(
+                applied,
+                store,
+                new UpdateConsumerProgress(2, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(60)))));
 
         assertThat(only(applied.group("group")).lag()).isEqualTo(40);
         assertThat(only(applied.group("group")).deletedUnread()).isEqualTo(20);
@@ -213,7 +226,10 @@ class ConsumerGroupTableTest {
     void aDeletedTopicTakesItsProgressAlong() {
         MapStore store = new MapStore();
         ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 0));
-        apply(applied, store, new ConsumeCommand(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(3, 2)))));
+        apply(
+                applied,
+                store,
+                new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(3, 2)))));
 
         StateStore.Batch batch = store.newBatch();
         applied.topicDeleted(QUEUE.topicId());
@@ -228,14 +244,14 @@ class ConsumerGroupTableTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
     void restartAtAnyPointAndReplayLandOnEqualBytes(long seed) {
         Random random = new Random(seed);
-        List<ConsumeCommand> log = new ArrayList<>();
+        List<UpdateConsumerProgress> log = new ArrayList<>();
         MapStore store = new MapStore();
         ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 0));
         Map<GroupQueueKey, QueueProgress> ahead =
                 new java.util.TreeMap<>(java.util.Comparator.comparing(GroupQueueKey::toString));
 
         for (int i = 0; i < 300; i++) {
-            ConsumeCommand command = randomCommand(random, i, ahead);
+            UpdateConsumerProgress command = randomCommand(random, i, ahead);
             log.add(command);
             apply(applied, store, command);
             if (random.nextInt(20) == 0) {
@@ -267,7 +283,8 @@ class ConsumerGroupTableTest {
         };
     }
 
-    private static ConsumeCommand randomCommand(Random random, int step, Map<GroupQueueKey, QueueProgress> ahead) {
+    private static UpdateConsumerProgress randomCommand(
+            Random random, int step, Map<GroupQueueKey, QueueProgress> ahead) {
         List<QueueChange> changes = new ArrayList<>();
         for (int i = random.nextInt(20); i >= 0; i--) {
             GroupQueueKey queue = new GroupQueueKey("g" + random.nextInt(2), 1, random.nextInt(3));
@@ -289,12 +306,12 @@ class ConsumerGroupTableTest {
             change.applyTo(progress);
             changes.add(new QueueChange(queue, change));
         }
-        return ConsumeCommand.decode(new ConsumeCommand(step, List.of(), changes).encode());
+        return UpdateConsumerProgress.decode(new UpdateConsumerProgress(step, List.of(), changes).encode());
     }
 
-    private static void apply(ConsumerGroupTable applied, MapStore store, ConsumeCommand command) {
+    private static void apply(ConsumerGroupTable applied, MapStore store, UpdateConsumerProgress command) {
         StateStore.Batch batch = store.newBatch();
-        applied.apply(ConsumeCommand.decode(command.encode()), command.timestampMillis());
+        applied.apply(UpdateConsumerProgress.decode(command.encode()), command.timestampMillis());
         applied.index(batch);
         store.write(batch, store.appliedIndex() + 1);
     }

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.RetainFilters;
 import io.argosy.broker.state.command.RetainedFilter;
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.command.StoreConsumerFilters;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import java.nio.ByteBuffer;
@@ -25,7 +25,7 @@ final class DeleteConsumerGroupTest {
 
     private void read(LeaderUnderTest by, String group) {
         GroupQueueKey queue = new GroupQueueKey(group, 1, 0);
-        by.commit(new ConsumeCommand(
+        by.commit(new UpdateConsumerProgress(
                 2,
                 List.of(group),
                 List.of(
@@ -67,9 +67,9 @@ final class DeleteConsumerGroupTest {
         read(leader, "others");
         GroupQueueKey forgotten = new GroupQueueKey("readers", 1, 0);
         GroupQueueKey kept = new GroupQueueKey("readers", 2, 0);
-        leader.commit(new ConsumeCommand(
+        leader.commit(new UpdateConsumerProgress(
                 2, List.of("readers"), List.of(new QueueChange(kept, new ProgressChange.Opened(7)))));
-        leader.commit(new RetainFilters(3, "readers", 1, List.of(new RetainedFilter(false, "paid", 3))));
+        leader.commit(new StoreConsumerFilters(3, "readers", 1, List.of(new RetainedFilter(false, "paid", 3))));
 
         leader.commit(new DeleteTopicProgress(4, "readers", 1));
         leader.commit(new DeleteTopicProgress(4, "nobody", 1));
@@ -94,10 +94,10 @@ final class DeleteConsumerGroupTest {
         read(leader, "readers");
         RetainedFilter paid = new RetainedFilter(false, "paid", 5);
         RetainedFilter dear = new RetainedFilter(true, "price > 100", 6);
-        leader.commit(new RetainFilters(7, "readers", 1, List.of(paid, dear)));
-        leader.commit(new RetainFilters(7, "readers", 2, List.of(paid)));
-        leader.commit(new RetainFilters(7, "nobody", 1, List.of(paid)));
-        leader.commit(new RetainFilters(8, "readers", 1, List.of(new RetainedFilter(false, "paid", 9))));
+        leader.commit(new StoreConsumerFilters(7, "readers", 1, List.of(paid, dear)));
+        leader.commit(new StoreConsumerFilters(7, "readers", 2, List.of(paid)));
+        leader.commit(new StoreConsumerFilters(7, "nobody", 1, List.of(paid)));
+        leader.commit(new StoreConsumerFilters(8, "readers", 1, List.of(new RetainedFilter(false, "paid", 9))));
         store.flush();
 
         LeaderUnderTest restarted = new LeaderUnderTest(store.crash(), leader.raft.entries());
@@ -105,7 +105,7 @@ final class DeleteConsumerGroupTest {
         assertThat(restarted.progress.groups()).containsExactly("readers");
         assertThat(restarted.progress.keptFilters("readers", 1))
                 .containsExactly(new RetainedFilter(false, "paid", 9), dear);
-        restarted.commit(new RetainFilters(10, "readers", 1, List.of(new RetainedFilter(false, "paid", 0))));
+        restarted.commit(new StoreConsumerFilters(10, "readers", 1, List.of(new RetainedFilter(false, "paid", 0))));
         assertThat(restarted.progress.keptFilters("readers", 1)).containsExactly(dear);
         restarted.commit(new DeleteTopic(11, "u"));
         assertThat(restarted.progress.keptFilters("readers", 2)).isEmpty();
@@ -120,14 +120,14 @@ final class DeleteConsumerGroupTest {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         read(leader, "readers");
         for (int i = 1; i <= RetainedFilterMerger.FILTERS_MAX + 3; i++) {
-            leader.commit(new RetainFilters(i, "readers", 1, List.of(new RetainedFilter(false, "tag" + i, i))));
+            leader.commit(new StoreConsumerFilters(i, "readers", 1, List.of(new RetainedFilter(false, "tag" + i, i))));
         }
 
         assertThat(leader.progress.keptFilters("readers", 1))
                 .hasSize(RetainedFilterMerger.FILTERS_MAX)
                 .allMatch(filter -> filter.usedMillis() > 3);
         String longest = "x".repeat(RetainedFilterMerger.CHARACTERS_MAX - 10);
-        leader.commit(new RetainFilters(999, "readers", 1, List.of(new RetainedFilter(false, longest, 999))));
+        leader.commit(new StoreConsumerFilters(999, "readers", 1, List.of(new RetainedFilter(false, longest, 999))));
         assertThat(leader.progress.keptFilters("readers", 1)).hasSize(2);
     }
 

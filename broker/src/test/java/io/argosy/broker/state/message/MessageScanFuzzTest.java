@@ -31,7 +31,7 @@ class MessageScanFuzzTest {
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void scanFindsWhatTheParserFinds(long seed) {
         Random random = new Random(seed);
-        MessageScanner scan = new MessageScanner();
+        ProtoMessageValidator scan = new ProtoMessageValidator();
         for (int i = 0; i < 4000; i++) {
             Message message = randomMessage(random);
             byte[] bytes = message.toByteArray();
@@ -51,7 +51,7 @@ class MessageScanFuzzTest {
     @ValueSource(longs = {11, 12, 13, 14, 15})
     void whatTheScanAcceptsTheParserReadsAlike(long seed) throws InvalidProtocolBufferException {
         Random random = new Random(seed);
-        MessageScanner scan = new MessageScanner();
+        ProtoMessageValidator scan = new ProtoMessageValidator();
         int accepted = 0;
         for (int i = 0; i < 20_000; i++) {
             byte[] bytes = mutate(randomMessage(random).toByteArray(), random);
@@ -68,7 +68,7 @@ class MessageScanFuzzTest {
     @Test
     void scanRefusesNoiseWithoutFailing() {
         Random random = new Random(7);
-        MessageScanner scan = new MessageScanner();
+        ProtoMessageValidator scan = new ProtoMessageValidator();
         for (int i = 0; i < 50_000; i++) {
             byte[] bytes = new byte[random.nextInt(64)];
             random.nextBytes(bytes);
@@ -79,7 +79,7 @@ class MessageScanFuzzTest {
         }
     }
 
-    private static void assertFound(MessageScanner scan, Message message) {
+    private static void assertFound(ProtoMessageValidator scan, Message message) {
         SystemProperties system = message.getSystemProperties();
         assertThat(scan.topic()).isEqualTo(message.getTopic().getName());
         assertThat(scan.namespace()).isEqualTo(message.getTopic().getResourceNamespace());
@@ -105,9 +105,9 @@ class MessageScanFuzzTest {
         scan.keys((in, position, length) ->
                 keys.add(ByteString.copyFrom(in.slice(position, length)).toStringUtf8()));
         assertThat(keys).isEqualTo(system.getKeysList());
-        if (scan.systemPosition() != MessageScanner.ABSENT) {
+        if (scan.systemPosition() != ProtoMessageValidator.ABSENT) {
             long id = SystemPropertyReader.messageIdOf(scan.bytes(), scan.messagePosition(), scan.messageLength());
-            int idLength = id == MessageScanner.ABSENT ? 0 : (int) id;
+            int idLength = id == ProtoMessageValidator.ABSENT ? 0 : (int) id;
             assertThat(idLength).isEqualTo(scan.messageIdLength());
             if (idLength > 0) {
                 assertThat((int) (id >> 32)).isEqualTo(scan.messageIdPosition());

@@ -12,14 +12,14 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.EnqueueCondition;
-import io.argosy.broker.state.command.EnqueuePendingCompact;
 import io.argosy.broker.state.command.ExpirePendingOutcomes;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.StorePending;
-import io.argosy.broker.state.command.StorePendingCompact;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.command.UndoWindow;
 import io.argosy.broker.state.feature.Feature;
@@ -60,15 +60,15 @@ class PendingMessageTableTest {
     }
 
     /** Each message is its name and its number. */
-    private static StorePending hold(long nowMillis, String name, long... untils) {
+    private static StorePendingMessages hold(long nowMillis, String name, long... untils) {
         PublishBatch.Builder batch = new PublishBatch.Builder(
                 1, 0, nowMillis, ClientHash.NONE, untils.length, untils.length * (name.length() + 1));
         for (int i = 0; i < untils.length; i++) {
             batch.add(UTF_8.encode(name + i % 10), 0, name.length() + 1, 100 + i);
         }
-        return new StorePending(
+        return new StorePendingMessages(
                 nowMillis,
-                LongStream.of(untils).mapToObj(EnqueueCondition::ofCode).toList(),
+                LongStream.of(untils).mapToObj(PendingReleaseCondition::ofCode).toList(),
                 batch.build(),
                 "ann");
     }
@@ -241,10 +241,10 @@ class PendingMessageTableTest {
     @Test
     void aBatchThatIsCommittedWholeReachesADeletedTopicThatCanComeBack() {
         CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), NOW, 1));
-        long first = PendingMessage.ticket(leader.commit(new StorePendingCompact(NOW, "", "bills", batch)), 0);
+        long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "bills", batch)), 0);
         leader.commit(new DeleteTopic(NOW, "bills", NOW + UndoWindow.DELETION.toMillis()));
 
-        leader.commit(new EnqueuePendingCompact(NOW, first, batch));
+        leader.commit(new ReleasePendingBatch(NOW, first, batch));
 
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(3);
     }

@@ -71,12 +71,12 @@ class QueueIndexTest {
         publish(1, 10, 7);
         long second = publish(0, 20, 4);
 
-        List<MessageRun> runs = leader.queues.locate(TOPIC, 0, 2, 3);
+        List<ConsecutiveMessageRange> runs = leader.queues.locate(TOPIC, 0, 2, 3);
 
-        assertThat(runs).extracting(MessageRun::baseOffset).containsExactly(2L, 3L);
-        assertThat(runs).extracting(MessageRun::count).containsExactly(1, 2);
-        assertThat(runs).extracting(MessageRun::firstOrdinal).containsExactly(2, 0);
-        assertThat(runs).extracting(MessageRun::logIndex).containsExactly(first, second);
+        assertThat(runs).extracting(ConsecutiveMessageRange::baseOffset).containsExactly(2L, 3L);
+        assertThat(runs).extracting(ConsecutiveMessageRange::count).containsExactly(1, 2);
+        assertThat(runs).extracting(ConsecutiveMessageRange::firstOrdinal).containsExactly(2, 0);
+        assertThat(runs).extracting(ConsecutiveMessageRange::logIndex).containsExactly(first, second);
         assertThat(runs.get(1).tagHash(0)).isZero();
         assertThat(runs.get(1).tagHash(1)).isEqualTo(1);
         assertThat(runs.get(1).between(4, 5).tagHash(0)).isEqualTo(1);
@@ -93,7 +93,7 @@ class QueueIndexTest {
         publish(1, 10, 1);
         publish(0, 20, 2);
         QueueReader reader = new QueueReader(leader.messageLog, leader.topics);
-        List<MessageRun> runs = leader.queues.locate(TOPIC, 0, 1, 3);
+        List<ConsecutiveMessageRange> runs = leader.queues.locate(TOPIC, 0, 1, 3);
 
         String cached = texts(reader.read(runs, 1000).join());
         leader.raft.cacheEntries(false);
@@ -175,7 +175,7 @@ class QueueIndexTest {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         publish(0, 20, 2);
-        List<MessageRun> runs = leader.queues.locate(TOPIC, 0, 0, 10);
+        List<ConsecutiveMessageRange> runs = leader.queues.locate(TOPIC, 0, 0, 10);
         leader.raft.trim(2);
         QueueReader reader = new QueueReader(leader.messageLog, leader.topics);
 
@@ -219,7 +219,7 @@ class QueueIndexTest {
         assertThat(leader.queues.minOffset(TOPIC, 3)).isZero();
         assertThat(leader.queues.maxOffset(TOPIC, 1)).isEqualTo(2);
         assertThat(leader.queues.locate(TOPIC, 0, 0, 10))
-                .extracting(MessageRun::baseOffset)
+                .extracting(ConsecutiveMessageRange::baseOffset)
                 .containsExactly(5L);
     }
 

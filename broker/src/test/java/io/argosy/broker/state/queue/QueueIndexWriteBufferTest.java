@@ -11,9 +11,9 @@ import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.pending.PendingMessageTable;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.broker.state.store.PendingWrites;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -122,7 +122,7 @@ class QueueIndexWriteBufferTest {
         int from = random.nextInt(min, all.size());
         int count = 1 + random.nextInt(30);
         List<Position> found = new ArrayList<>();
-        for (MessageRun run : replica.queues.locate(topicId, queueId, from, count)) {
+        for (ConsecutiveMessageRange run : replica.queues.locate(topicId, queueId, from, count)) {
             assertThat(run.baseOffset()).isEqualTo(from + found.size());
             for (int i = 0; i < run.count(); i++) {
                 found.add(new Position(run.logIndex(), run.firstOrdinal() + i));
@@ -195,14 +195,14 @@ class QueueIndexWriteBufferTest {
     private static List<List<String>> journalsAfterClosingTwoQueues(
             QueueIndexWriteBuffer.Limits limits, boolean restarts) {
         StateStore store = new InMemoryStateStore();
-        PendingWrites writes = new PendingWrites(Family.QUEUE_INDEX);
+        StoreWriteBuffer writes = new StoreWriteBuffer(Family.QUEUE_INDEX);
         Runnable flush = () -> {
             try (StateStore.Batch batch = store.newBatch()) {
                 writes.drainTo(batch);
                 store.write(batch, store.appliedIndex() + 1);
             }
         };
-        byte[] run = MessageRun.encodePart(1, 0, 1, 1, TagHashes.NONE);
+        byte[] run = ConsecutiveMessageRange.encodePart(1, 0, 1, 1, TagHashes.NONE);
         QueueIndexWriteBuffer buffer = new QueueIndexWriteBuffer(store, topicId -> true, limits, writes);
         buffer.append(1, 5, 0, run);
         buffer.append(1, 2, 0, run);

@@ -7,16 +7,16 @@ import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.EnqueueCondition;
+import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.StorePending;
-import io.argosy.broker.state.group.ConsumeCommand;
-import io.argosy.broker.state.group.ConsumeCommand.QueueChange;
+import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.ProgressChange;
 import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier.AtomicSendResult;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier.Outcome;
@@ -41,7 +41,7 @@ class ConditionalEnqueueApplierTest {
     void handOutAMessage() {
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3)));
         leader.commit(new CreateTopic(1, "letters", 1, Duration.ofDays(3)));
-        leader.commit(new ConsumeCommand(
+        leader.commit(new UpdateConsumerProgress(
                 1,
                 List.of("g"),
                 List.of(
@@ -138,7 +138,8 @@ class ConditionalEnqueueApplierTest {
             messages.add(ByteBuffer.wrap(new byte[] {i, i}), 0, 2, 0);
         }
         PublishBatch batch = messages.build();
-        long held = leader.commit(new StorePending(1, Collections.nCopies(3, new EnqueueCondition.Time(5)), batch, ""));
+        long held = leader.commit(
+                new StorePendingMessages(1, Collections.nCopies(3, new PendingReleaseCondition.Time(5)), batch, ""));
         List<Long> tickets =
                 List.of(PendingMessage.ticket(held, 0), PendingMessage.ticket(held, 1), PendingMessage.ticket(held, 2));
         leader.commit(new CancelPendingMessage(2, tickets.get(1), 2));

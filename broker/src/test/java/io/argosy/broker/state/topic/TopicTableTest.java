@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.state.command.BrokerGroupStage;
-import io.argosy.broker.state.command.ConfigureBrokerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -54,7 +54,7 @@ class TopicTableTest {
     }
 
     private BrokerGroupStage change(BrokerGroupStage stage, long emptyAtIndex) {
-        return leader.commit(new ConfigureBrokerGroup(1, stage, emptyAtIndex), BrokerGroupStage.class);
+        return leader.commit(new SetBrokerGroupStage(1, stage, emptyAtIndex), BrokerGroupStage.class);
     }
 
     @Test
@@ -77,7 +77,7 @@ class TopicTableTest {
         long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
         assertThat(change(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.SERVING);
 
-        index = leader.commit(new ConfigureBrokerGroup(1, BrokerGroupStage.LEAVING, 0));
+        index = leader.commit(new SetBrokerGroupStage(1, BrokerGroupStage.LEAVING, 0));
         create("b", 1);
         assertThat(change(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.LEAVING);
         assertThat(leader.topics.all()).hasSize(2);

@@ -19,7 +19,7 @@ import java.util.function.Predicate;
  * Sends admin requests to the client ports. A request is retried until the timeout, even after an unknown outcome, so
  * it must be idempotent. Futures fail with a {@link CallFailure}. Immutable.
  */
-public record AdminCalls(ClusterLink link, ClientIdentity identity, Duration timeout) {
+public record AdminCalls(ClusterLink link, RequestHeaderSigner identity, Duration timeout) {
 
     private static final long AGAIN_MILLIS = 20;
 

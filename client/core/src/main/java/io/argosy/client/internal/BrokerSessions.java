@@ -81,14 +81,14 @@ public final class BrokerSessions implements AutoCloseable {
     }
 
     private final ClusterLink link;
-    private final ClientIdentity identity;
+    private final RequestHeaderSigner identity;
     private final Owner owner;
     private final Map<String, GroupSession> streams = new ConcurrentHashMap<>();
     private final Runnable stopHeartbeats;
     private final Runnable stopRepeats;
     private volatile boolean closed;
 
-    public BrokerSessions(ClusterLink link, ClientIdentity identity, Owner owner) {
+    public BrokerSessions(ClusterLink link, RequestHeaderSigner identity, Owner owner) {
         this.link = link;
         this.identity = identity;
         this.owner = owner;
@@ -185,7 +185,7 @@ public final class BrokerSessions implements AutoCloseable {
                 .setRequestTimeout(ProtoTimes.toProto(link.settings().requestTimeout()))
                 .setUserAgent(UA.newBuilder()
                         .setLanguage(Language.JAVA)
-                        .setVersion(ClientIdentity.VERSION)
+                        .setVersion(RequestHeaderSigner.VERSION)
                         .setPlatform(System.getProperty("os.name", ""))
                         .setHostname(HostName.LOCAL))
                 .build();

@@ -44,7 +44,7 @@ public final class ClusterLink implements AutoCloseable {
      *
      * @param identity the identity for route and leader lookups; producers and consumers have their own
      */
-    public ClusterLink(ClientSettings settings, ClientIdentity identity, ClientEnvironment environment) {
+    public ClusterLink(ClientSettings settings, RequestHeaderSigner identity, ClientEnvironment environment) {
         this.settings = settings;
         this.scheduler = environment.timing();
         this.random = environment.random();
@@ -130,7 +130,7 @@ public final class ClusterLink implements AutoCloseable {
             RequestTarget target,
             MethodDescriptor<Q, R> method,
             Q request,
-            ClientIdentity caller,
+            RequestHeaderSigner caller,
             String what,
             long deadlineNanos,
             Function<R, io.argosy.proto.v2.Status> status,
@@ -144,7 +144,7 @@ public final class ClusterLink implements AutoCloseable {
             RequestTarget target,
             MethodDescriptor<Q, R> method,
             Q request,
-            ClientIdentity caller,
+            RequestHeaderSigner caller,
             String what,
             Duration timeout,
             Function<R, io.argosy.proto.v2.Status> status) {
@@ -160,10 +160,10 @@ public final class ClusterLink implements AutoCloseable {
             @Override
             public void onResponse(R answer) {
                 io.argosy.proto.v2.Status said = status.apply(answer);
-                if (StatusCodes.isSuccess(said.getCode())) {
+                if (StatusCodeClassifier.isSuccess(said.getCode())) {
                     result.complete(answer);
                 } else {
-                    failed(StatusCodes.failure(said, what));
+                    failed(StatusCodeClassifier.failure(said, what));
                 }
             }
 

@@ -28,7 +28,7 @@ final class FailoverCall<Q, R> {
             RequestTarget target,
             MethodDescriptor<Q, R> method,
             Q request,
-            ClientIdentity identity,
+            RequestHeaderSigner identity,
             String what,
             Function<R, io.argosy.proto.v2.Status> status) {}
 
@@ -141,14 +141,14 @@ final class FailoverCall<Q, R> {
         private void handleResponse(R message) {
             io.argosy.proto.v2.Status status = spec.status.apply(message);
             Code code = status.getCode();
-            if (!StatusCodes.isRetryable(code)) {
+            if (!StatusCodeClassifier.isRetryable(code)) {
                 reply.onResponse(message);
                 return;
             }
-            if (StatusCodes.isUnknownOutcome(code)) {
+            if (StatusCodeClassifier.isUnknownOutcome(code)) {
                 mayBeDone();
             }
-            last = StatusCodes.failure(status, spec.what);
+            last = StatusCodeClassifier.failure(status, spec.what);
             link.recheckLeader(spec.target);
             tried.clear();
             retryLater();

@@ -45,7 +45,7 @@ public final class FetchStreamClient implements AutoCloseable {
 
     private final ClusterLink link;
     private final RequestTarget.Group group;
-    private final ClientIdentity identity;
+    private final RequestHeaderSigner identity;
     private final RecurringCheck sweep;
 
     // Guarded by this.
@@ -75,7 +75,7 @@ public final class FetchStreamClient implements AutoCloseable {
         }
     }
 
-    public FetchStreamClient(ClusterLink link, String group, ClientIdentity identity) {
+    public FetchStreamClient(ClusterLink link, String group, RequestHeaderSigner identity) {
         this.link = link;
         this.group = new RequestTarget.Group(group);
         this.identity = identity;
@@ -238,9 +238,9 @@ public final class FetchStreamClient implements AutoCloseable {
                         0,
                         "fetching was rejected: "
                                 + link.notReachable(which.server, status).getMessage());
-                List<PendingFetch> refused = List.copyOf(open.values());
+                List<PendingFetch> rejected = List.copyOf(open.values());
                 open.clear();
-                refused.forEach(fetch -> link.later(0, () -> fetch.reply.failed(failure)));
+                rejected.forEach(fetch -> link.later(0, () -> fetch.reply.failed(failure)));
             }
             default -> {
                 if (!status.isOk()) {

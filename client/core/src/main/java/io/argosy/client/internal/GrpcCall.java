@@ -47,7 +47,8 @@ final class GrpcCall<Q, R> {
     }
 
     /** The server, method, options and client identity of a call. */
-    record Spec<Q, R>(HostPort server, MethodDescriptor<Q, R> method, CallOptions options, ClientIdentity identity) {}
+    record Spec<Q, R>(
+            HostPort server, MethodDescriptor<Q, R> method, CallOptions options, RequestHeaderSigner identity) {}
 
     /**
      * The state of the underlying gRPC call. {@link #start} moves NEW to OPEN, {@link #halfClose} moves OPEN to FINISHED,

@@ -40,7 +40,7 @@ final class LeaderTracker {
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofMillis(500);
 
     private final ClusterLink link;
-    private final ClientIdentity identity;
+    private final RequestHeaderSigner identity;
     private final Map<String, BrokerGroupReplicas> groups = new ConcurrentHashMap<>();
     private final Set<String> searching = ConcurrentHashMap.newKeySet();
     /** The broker groups with a {@link #recheck} lookup in flight. One lookup serves all rejected requests. */
@@ -51,7 +51,7 @@ final class LeaderTracker {
 
     private final UnresponsiveLeaderDetector silence;
 
-    LeaderTracker(ClusterLink link, ClientIdentity identity) {
+    LeaderTracker(ClusterLink link, RequestHeaderSigner identity) {
         this.link = link;
         this.identity = identity;
         this.silence = new UnresponsiveLeaderDetector(link, this);

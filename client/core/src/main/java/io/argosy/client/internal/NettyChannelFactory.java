@@ -1,7 +1,7 @@
 package io.argosy.client.internal;
 
-import io.argosy.wire.grpc.HostChannelFactory;
 import io.argosy.wire.grpc.NetworkBuffers;
+import io.argosy.wire.grpc.UnderscoreHostChannels;
 import io.argosy.wire.tls.PemCodec;
 import io.argosy.wire.tls.PemFiles;
 import io.grpc.ManagedChannel;
@@ -32,7 +32,7 @@ final class NettyChannelFactory implements ChannelFactory {
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
     /** The user agent by which brokers recognize clients that accept more than the usual 32 messages per response. */
-    private static final String USER_AGENT = "argosy-client/" + ClientIdentity.VERSION;
+    private static final String USER_AGENT = "argosy-client/" + RequestHeaderSigner.VERSION;
 
     private final Optional<SslContext> tls;
 
@@ -69,7 +69,7 @@ final class NettyChannelFactory implements ChannelFactory {
 
     @Override
     public ManagedChannel dial(HostPort server) {
-        NettyChannelBuilder builder = NetworkBuffers.configure(HostChannelFactory.to(server.host(), server.port()))
+        NettyChannelBuilder builder = NetworkBuffers.configure(UnderscoreHostChannels.to(server.host(), server.port()))
                 .directExecutor()
                 .userAgent(USER_AGENT)
                 .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)

@@ -15,7 +15,8 @@ import java.util.List;
  * @param code the RocketMQ status code
  * @param nextOffset the offset to fetch next
  */
-public record ParsedFetchResponse(long correlation, int code, String message, long nextOffset, List<FetchedRun> runs) {
+public record ParsedFetchResponse(
+        long correlation, int code, String message, long nextOffset, List<FetchedMessageRange> runs) {
 
     static ParsedFetchResponse parse(byte[] bytes) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(bytes);
@@ -23,7 +24,7 @@ public record ParsedFetchResponse(long correlation, int code, String message, lo
         int code = 0;
         String message = "";
         long nextOffset = 0;
-        List<FetchedRun> runs = new ArrayList<>();
+        List<FetchedMessageRange> runs = new ArrayList<>();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (WireFormat.getTagFieldNumber(tag)) {
                 case FetchResponse.CORRELATION_FIELD_NUMBER -> correlation = in.readUInt64();
@@ -37,7 +38,7 @@ public record ParsedFetchResponse(long correlation, int code, String message, lo
         return new ParsedFetchResponse(correlation, code, message, nextOffset, runs);
     }
 
-    private static FetchedRun run(CodedInputStream in, byte[] bytes) throws IOException {
+    private static FetchedMessageRange run(CodedInputStream in, byte[] bytes) throws IOException {
         int outer = in.pushLimit(in.readRawVarint32());
         long baseOffset = 0;
         int firstOrdinal = 0;
@@ -60,6 +61,6 @@ public record ParsedFetchResponse(long correlation, int code, String message, lo
             }
         }
         in.popLimit(outer);
-        return new FetchedRun(baseOffset, firstOrdinal, count, timestampMillis, payload);
+        return new FetchedMessageRange(baseOffset, firstOrdinal, count, timestampMillis, payload);
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.client.internal;
 
-import static io.argosy.wire.bulk.BulkRpcDescriptors.PRODUCE_CLIENT;
+import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.PRODUCE_CLIENT;
 
 import io.argosy.client.internal.CallFailure.Kind;
 import io.argosy.proto.v1.ProduceOutcome;
@@ -40,7 +40,7 @@ public final class ProduceStreams implements AutoCloseable {
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ClusterLink link;
-    private final ClientIdentity identity;
+    private final RequestHeaderSigner identity;
     private final RecurringCheck sweep;
 
     // Guarded by this.
@@ -48,7 +48,7 @@ public final class ProduceStreams implements AutoCloseable {
     private final Map<HostPort, Stream> streams = new HashMap<>();
     private boolean closed;
 
-    public ProduceStreams(ClusterLink link, ClientIdentity identity) {
+    public ProduceStreams(ClusterLink link, RequestHeaderSigner identity) {
         this.link = link;
         this.identity = identity;
         this.sweep = new RecurringCheck(link, this::checkBatches);
@@ -271,13 +271,13 @@ public final class ProduceStreams implements AutoCloseable {
                 .setCodeValue(answer.getCode())
                 .setMessage(answer.getMessage())
                 .build();
-        CallFailure failure = StatusCodes.failure(status, delivery.what());
-        if (!StatusCodes.isRetryable(status.getCode())) {
+        CallFailure failure = StatusCodeClassifier.failure(status, delivery.what());
+        if (!StatusCodeClassifier.isRetryable(status.getCode())) {
             BatchCallback outcome = settle(delivery);
             CallFailure rejection = failure.following(delivery.maybeDone);
             return Optional.of(() -> outcome.failed(rejection));
         }
-        delivery.maybeDone |= StatusCodes.isUnknownOutcome(status.getCode());
+        delivery.maybeDone |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
         delivery.last = failure;
         link.recheckLeader(delivery.target);
         Optional<HostPort> leader =
@@ -302,13 +302,13 @@ public final class ProduceStreams implements AutoCloseable {
         for (PendingBatch delivery : carried) {
             stream.detach(delivery);
             delivery.last = why;
-            Kind ifRefused = delivery.maybeDone ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED;
+            Kind ifRejected = delivery.maybeDone ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED;
             delivery.maybeDone |= !ErrorExplanations.neverConnected(status);
             switch (status.getCode()) {
                 case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT ->
                     fail(
                             delivery,
-                            new CallFailure(ifRefused, 0, delivery.what() + " was rejected: " + why.getMessage()));
+                            new CallFailure(ifRejected, 0, delivery.what() + " was rejected: " + why.getMessage()));
                 case RESOURCE_EXHAUSTED -> backOff(delivery);
                 default -> dispatch(List.of(delivery));
             }

@@ -34,7 +34,7 @@ final class RouteCache {
     private static final long AGAIN_NANOS = Duration.ofMillis(200).toNanos();
 
     private final ClusterLink link;
-    private final ClientIdentity identity;
+    private final RequestHeaderSigner identity;
     private final BiConsumer<String, List<HostPort>> onReplicas;
     private final Map<String, CompletableFuture<TopicRoute>> routes = new ConcurrentHashMap<>();
     private final Map<String, CachedRoute> learned = new ConcurrentHashMap<>();
@@ -61,7 +61,7 @@ final class RouteCache {
      *
      * @param onReplicas called with the replica addresses of each broker group in a new route
      */
-    RouteCache(ClusterLink link, ClientIdentity identity, BiConsumer<String, List<HostPort>> onReplicas) {
+    RouteCache(ClusterLink link, RequestHeaderSigner identity, BiConsumer<String, List<HostPort>> onReplicas) {
         this.link = link;
         this.identity = identity;
         this.onReplicas = onReplicas;

@@ -52,7 +52,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
             String group,
             MethodDescriptor<Q, R> method,
             Q request,
-            ClientIdentity identity,
+            RequestHeaderSigner identity,
             String what,
             Duration timeout,
             ResponseCallback<List<R>> reply) {

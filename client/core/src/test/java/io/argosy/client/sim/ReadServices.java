@@ -22,7 +22,7 @@ import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.SystemProperties;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -189,7 +189,7 @@ final class ReadServices {
                                     topic,
                                     queue,
                                     request.getBatchSize(),
-                                    LeaseRenewal.isAnnounced(request)));
+                                    LeaseRenewalTerms.isAnnounced(request)));
                         }
                         return !taken.isEmpty() || group.lacksTopics;
                     },

@@ -13,8 +13,8 @@ import io.argosy.proto.v2.HeartbeatResponse;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.NotifyClientTerminationResponse;
 import io.argosy.proto.v2.TelemetryCommand;
-import io.argosy.wire.bulk.BulkRpcDescriptors;
-import io.argosy.wire.protocol.LeaseRenewal;
+import io.argosy.wire.bulk.ProduceFetchRpcDescriptors;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -99,13 +99,13 @@ public final class SimulatedGroup {
 
     /** Grants 30-second leases to consumers that renew them. By default the replicas lack that call. */
     public void serveLeaseRenewals() {
-        deliveries.renewableLeaseNanos = LeaseRenewal.LEASE.toNanos();
+        deliveries.renewableLeaseNanos = LeaseRenewalTerms.LEASE.toNanos();
         hosts.forEach(host -> new ReadServices(this, host).serveRenewals());
     }
 
     /** Grants three-hour leases to push consumers, as brokers without lease renewal do. */
     public void grantLongLeases() {
-        deliveries.renewableLeaseNanos = LeaseRenewal.TOTAL_MAX.toNanos();
+        deliveries.renewableLeaseNanos = LeaseRenewalTerms.TOTAL_MAX.toNanos();
     }
 
     /** Leases the messages of the next receives, but never sends the responses. */
@@ -203,7 +203,7 @@ public final class SimulatedGroup {
             }
         });
         host.serve(MessagingServiceGrpc.getSendMessageMethod(), answers -> new SendService(this, id, host, answers));
-        host.serve(BulkRpcDescriptors.PRODUCE_SERVER, answers -> new ProduceService(this, id, host, answers));
+        host.serve(ProduceFetchRpcDescriptors.PRODUCE_SERVER, answers -> new ProduceService(this, id, host, answers));
         host.serveOne(CallsGrpc.getSendTogetherMethod(), this::sendTogether);
         new ReadServices(this, host).serve();
     }

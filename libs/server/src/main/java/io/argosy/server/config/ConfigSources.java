@@ -84,7 +84,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             Map<String, String> namesByVariable =
                     keysByName.values().stream().collect(Collectors.toMap(ConfigKey::variable, ConfigKey::name));
             new TreeMap<>(environment).forEach((variable, text) -> {
-                if (!variable.startsWith(VARIABLE_PREFIX) || ServiceDiscoveryVariables.matches(variable, text)) {
+                if (!variable.startsWith(VARIABLE_PREFIX) || InjectedEnvVarDetector.matches(variable, text)) {
                     return;
                 }
                 String name = namesByVariable.get(variable);

@@ -1,5 +1,5 @@
 /**
- * Forwarding of client requests to another broker group. {@link BrokerGroupSelector} selects the group, and {@link BrokerGroupForwarder}
+ * Forwarding of client requests to another broker group. {@link RequestOwnerGroupResolver} selects the group, and {@link BrokerGroupForwarder}
  * forwards the request and relays the responses.
  */
 @NullMarked

@@ -29,7 +29,7 @@ public final class ClientLimits {
     private final ByteBudget anonymousSessions;
     private final ByteBudget endedStreams;
     private final ByteBudget largeFrames;
-    private final UnchargedCallLimiter callsOnProbation = new UnchargedCallLimiter();
+    private final IncompleteRequestLimiter callsOnProbation = new IncompleteRequestLimiter();
     private final ConnectionLimit connections;
     private final PerAddressConnectionLimit addresses;
 
@@ -128,7 +128,7 @@ public final class ClientLimits {
         return largeFrames;
     }
 
-    UnchargedCallLimiter callsOnProbation() {
+    IncompleteRequestLimiter callsOnProbation() {
         return callsOnProbation;
     }
 

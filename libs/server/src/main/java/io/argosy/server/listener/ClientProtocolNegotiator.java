@@ -95,7 +95,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
         private final GrpcHttp2ConnectionHandler grpcHandler;
 
         /** The reason why the connection is rejected, or empty if it is accepted. */
-        private Optional<String> refusal = Optional.empty();
+        private Optional<String> rejection = Optional.empty();
 
         private @Nullable TrackedConnection guest;
         private @Nullable Http2FrameSizeUpgrade largeFrames;
@@ -110,9 +110,9 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             TrackedConnection come = new TrackedConnection(channel.channel(), grpcHandler.connection());
             guest = come;
             largeFrames = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
-            refusal = refusal(channel.channel(), come);
+            rejection = rejection(channel.channel(), come);
             connections.checked();
-            if (refusal.isEmpty()) {
+            if (rejection.isEmpty()) {
                 var unused = channel.channel().closeFuture().addListener(over -> connections.closed(come));
             } else if (connections.mayNotify(channel.channel().remoteAddress())) {
                 var unused = channel.channel().closeFuture().addListener(over -> connections.notified());
@@ -122,7 +122,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             }
         }
 
-        private Optional<String> refusal(Channel channel, TrackedConnection guest) {
+        private Optional<String> rejection(Channel channel, TrackedConnection guest) {
             PerAddressConnectionLimit addresses = limits.addresses();
             SocketAddress from = channel.remoteAddress();
             if (!addresses.opened(from)) {
@@ -136,8 +136,8 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
         @Override
         protected void onDetected(ChannelHandlerContext channel, boolean encrypted) {
-            if (refusal.isPresent()) {
-                reject(channel, encrypted, serverTls.context(), refusal.get());
+            if (rejection.isPresent()) {
+                reject(channel, encrypted, serverTls.context(), rejection.get());
             } else if (!encrypted && serverTls.isRequired()) {
                 reject(channel, false, serverTls.context(), TLS_ONLY);
             } else {
@@ -156,7 +156,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             if (second.isEmpty()) {
                 return false;
             }
-            takeFrames(channel, refusal.or(() -> serverTls.isRequired() ? Optional.of(TLS_ONLY) : Optional.empty()));
+            takeFrames(channel, rejection.or(() -> serverTls.isRequired() ? Optional.of(TLS_ONLY) : Optional.empty()));
             return true;
         }
 

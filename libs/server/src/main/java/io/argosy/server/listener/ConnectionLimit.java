@@ -49,7 +49,7 @@ final class ConnectionLimit {
     private int descriptorsMax;
     private long countedNanos;
     private long loggedNanos;
-    private long refusedSinceLine;
+    private long rejectedSinceLine;
     private long brokenOffSinceLine;
 
     /** @param memoryMax the number of connections for which there is enough memory */
@@ -177,7 +177,7 @@ final class ConnectionLimit {
     }
 
     private void logRejection(int max) {
-        refusedSinceLine++;
+        rejectedSinceLine++;
         if (!isTimeForLine()) {
             return;
         }
@@ -185,10 +185,10 @@ final class ConnectionLimit {
                 "rejecting client connections, because the connection limit is reached: connections={}"
                         + " refused={}. {}",
                 max,
-                refusedSinceLine,
+                rejectedSinceLine,
                 max < memoryMax
                         ? moreDescriptors()
                         : "There is no memory for more: give the process a larger heap (-Xmx)");
-        refusedSinceLine = 0;
+        rejectedSinceLine = 0;
     }
 }

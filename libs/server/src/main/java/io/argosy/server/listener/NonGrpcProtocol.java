@@ -18,6 +18,6 @@ public interface NonGrpcProtocol {
         boolean hasCalls();
     }
 
-    /** @param refusal the error with which to reject every request, or empty if the connection is accepted */
-    Handler handler(ClientConnection connection, Optional<String> refusal);
+    /** @param rejection the error with which to reject every request, or empty if the connection is accepted */
+    Handler handler(ClientConnection connection, Optional<String> rejection);
 }

@@ -22,7 +22,7 @@ final class PerAddressConnectionLimit {
     // Guarded by this.
     private final Map<Object, Integer> open = new HashMap<>();
     private long loggedNanos;
-    private long refusedSinceLine;
+    private long rejectedSinceLine;
 
     /** @param max the maximum number of connections per address, or 0 for no limit */
     PerAddressConnectionLimit(int max, LongSupplier nanoClock) {
@@ -61,7 +61,7 @@ final class PerAddressConnectionLimit {
     }
 
     private void logRejection(Object machine) {
-        refusedSinceLine++;
+        rejectedSinceLine++;
         long nowNanos = nanoClock.getAsLong();
         if (nowNanos - loggedNanos >= LOG_NANOS) {
             log.warn(
@@ -69,9 +69,9 @@ final class PerAddressConnectionLimit {
                             + " address={} max={} refused={}",
                     machine,
                     max,
-                    refusedSinceLine);
+                    rejectedSinceLine);
             loggedNanos = nowNanos;
-            refusedSinceLine = 0;
+            rejectedSinceLine = 0;
         }
     }
 }

@@ -4,7 +4,7 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.EndTransactionRequest;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.TransactionResolution;
-import io.argosy.wire.batch.RecallHandles;
+import io.argosy.wire.batch.RecallHandleCodec;
 import java.time.Duration;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -69,10 +69,10 @@ public final class EndTransactionHandler {
         String group = named.isEmpty() ? ownGroup : named;
         EndTransactionRequest end = EndTransactionRequest.newBuilder()
                 .setMessageId(messageId)
-                .setTransactionId(group.isEmpty() ? "" : RecallHandles.text(group, topicId, 0, ticket, messageId))
+                .setTransactionId(group.isEmpty() ? "" : RecallHandleCodec.text(group, topicId, 0, ticket, messageId))
                 .setResolution(decision == COMMIT ? TransactionResolution.COMMIT : TransactionResolution.ROLLBACK)
                 .build();
-        String clientId = request.clientId(ClientState.PRODUCER + request.text("producerGroup"));
+        String clientId = request.clientId(RemotingClientState.PRODUCER + request.text("producerGroup"));
         request.call(MessagingServiceGrpc.getEndTransactionMethod(), clientId, end, TIMEOUT, response -> {
             if (response.getStatus().getCode() != Code.OK) {
                 log.debug(

@@ -15,7 +15,7 @@ public final class GoClientQuirks {
     private GoClientQuirks() {}
 
     public static boolean sent(RemotingFrame request) {
-        return ClientLanguages.name(request.language()).equals("GO");
+        return ClientLanguageCodes.name(request.language()).equals("GO");
     }
 
     /** Returns whether a timeout is the only way to tell the sender that this request has failed. */

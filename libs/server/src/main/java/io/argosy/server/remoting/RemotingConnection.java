@@ -68,8 +68,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     private final RemotingDispatcher clients;
     private final ClientConnection connection;
-    private final Optional<String> refusal;
-    private final ClientState state;
+    private final Optional<String> rejection;
+    private final RemotingClientState state;
 
     /** Calls in flight, which are cancelled when the connection closes. */
     final Set<InProcessServerCall> calls = ConcurrentHashMap.newKeySet();
@@ -97,8 +97,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private boolean awaitsMemory;
     private int writabilityChanges;
     private Optional<ByteBudget.PendingReservation> memory = Optional.empty();
-    private int refusedCode;
-    private String refusedWhy = "";
+    private int rejectedCode;
+    private String rejectedWhy = "";
     private long skippedBytes;
     /** Present while a header that is too large is being skipped. */
     private Optional<OversizedHeaderReader> oversized = Optional.empty();
@@ -106,10 +106,10 @@ public final class RemotingConnection extends ByteToMessageDecoder
     /** Present once the port has begun to close the connection. Other threads read it too. */
     private volatile Optional<ChannelPromise> closing = Optional.empty();
 
-    RemotingConnection(RemotingDispatcher clients, ClientConnection connection, Optional<String> refusal) {
+    RemotingConnection(RemotingDispatcher clients, ClientConnection connection, Optional<String> rejection) {
         this.clients = clients;
         this.connection = connection;
-        this.refusal = refusal;
+        this.rejection = rejection;
         this.state = clients.newClientState(this);
     }
 
@@ -126,7 +126,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         return context().channel().localAddress();
     }
 
-    public ClientState state() {
+    public RemotingClientState state() {
         return state;
     }
 
@@ -207,10 +207,10 @@ public final class RemotingConnection extends ByteToMessageDecoder
             in.skipBytes(RemotingFrame.PREFIX_BYTES);
             return;
         }
-        if (refusedCode == 0 && !admit(frameBytes)) {
+        if (rejectedCode == 0 && !admit(frameBytes)) {
             return;
         }
-        if (in.readableBytes() < (refusedCode == 0 ? frameBytes : headBytes)) {
+        if (in.readableBytes() < (rejectedCode == 0 ? frameBytes : headBytes)) {
             return;
         }
         RemotingFrame frame;
@@ -223,10 +223,10 @@ public final class RemotingConnection extends ByteToMessageDecoder
         }
         lastFrameNanos = System.nanoTime();
         frames.incrementAndGet();
-        if (refusedCode != 0) {
+        if (rejectedCode != 0) {
             in.skipBytes(headBytes);
             skippedBytes = frameBytes - headBytes;
-            answerRefused(frame);
+            answerRejected(frame);
             return;
         }
         in.skipBytes(headBytes);
@@ -260,7 +260,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         oversized = Optional.empty();
         lastFrameNanos = System.nanoTime();
         frames.incrementAndGet();
-        answerRefused(frame);
+        answerRejected(frame);
     }
 
     private void endUnreadable(ByteBuf in, IllegalArgumentException cause) {
@@ -269,11 +269,11 @@ public final class RemotingConnection extends ByteToMessageDecoder
         in.skipBytes(in.readableBytes());
     }
 
-    private void answerRefused(RemotingFrame frame) {
-        int code = refusedCode;
-        refusedCode = 0;
+    private void answerRejected(RemotingFrame frame) {
+        int code = rejectedCode;
+        rejectedCode = 0;
         if (!frame.isResponse()) {
-            begin(frame).respond(code, refusedWhy);
+            begin(frame).respond(code, rejectedWhy);
         }
     }
 
@@ -361,8 +361,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     private void reject(int code, String why) {
-        refusedCode = code;
-        refusedWhy = why;
+        rejectedCode = code;
+        rejectedWhy = why;
     }
 
     private void resumeReading() {
@@ -389,8 +389,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
             return;
         }
         RemotingRequest request = begin(frame);
-        if (refusal.isPresent()) {
-            request.respond(RemotingResponseCode.ERROR, refusal.get());
+        if (rejection.isPresent()) {
+            request.respond(RemotingResponseCode.ERROR, rejection.get());
         } else if (clients.isNameServer() && RequestCode.isSend(frame)) {
             request.respond(RemotingResponseCode.UNKNOWN_CODE, ONLY_BROKERS);
         } else if (heldBytes.get() > HELD_BYTES_MAX) {

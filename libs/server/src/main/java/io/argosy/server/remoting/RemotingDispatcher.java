@@ -54,7 +54,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     public record BrokerExtension(
             String group,
             Map<RequestCode, Consumer<RemotingRequest>> handlers,
-            Function<RemotingConnection, ClientState> clientStates,
+            Function<RemotingConnection, RemotingClientState> clientStates,
             Supplier<ServerServiceDefinition> operators,
             Supplier<Optional<String>> closed) {}
 
@@ -82,11 +82,11 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     }
 
     @Override
-    public Handler handler(ClientConnection connection, Optional<String> refusal) {
-        return new RemotingConnection(this, connection, refusal);
+    public Handler handler(ClientConnection connection, Optional<String> rejection) {
+        return new RemotingConnection(this, connection, rejection);
     }
 
-    ClientState newClientState(RemotingConnection connection) {
+    RemotingClientState newClientState(RemotingConnection connection) {
         return broker.map(own -> own.clientStates.apply(connection)).orElse(group -> connection.anonymousClientId());
     }
 
@@ -166,8 +166,8 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     Metadata headers(RemotingRequest request, String clientId) {
         Metadata headers = new Metadata();
         headers.put(ClientHeaders.CLIENT_ID, clientId);
-        headers.put(ClientHeaders.LANGUAGE, ClientLanguages.name(request.frame.language()));
-        headers.put(ClientHeaders.CLIENT_VERSION, ClientLanguages.version(request.frame.version()));
+        headers.put(ClientHeaders.LANGUAGE, ClientLanguageCodes.name(request.frame.language()));
+        headers.put(ClientHeaders.CLIENT_VERSION, ClientLanguageCodes.version(request.frame.version()));
         headers.put(ClientHeaders.BEGAN_MILLIS, dependencies.clock.millis());
         headers.put(
                 ClientHeaders.REMOTE,

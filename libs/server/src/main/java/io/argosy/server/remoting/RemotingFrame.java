@@ -19,7 +19,7 @@ import java.util.Set;
  *
  * @param binary whether the header is binary instead of JSON; a response has the format of its request
  * @param code the request code or response code
- * @param language the sender's language, as numbered by {@link ClientLanguages}
+ * @param language the sender's language, as numbered by {@link ClientLanguageCodes}
  * @param version the sender's version, as an ordinal
  * @param opaque the number that matches a response with its request
  * @param remark the error text; empty if there is none
@@ -155,7 +155,7 @@ public record RemotingFrame(
         return new RemotingFrame(
                 false,
                 (int) header.number("code"),
-                ClientLanguages.number(header.text("language").orElse("")),
+                ClientLanguageCodes.number(header.text("language").orElse("")),
                 (int) header.number("version"),
                 (int) header.number("opaque"),
                 (int) header.number("flag"),

@@ -191,9 +191,9 @@ public final class RemotingRequest {
                     textOr("consumerGroup", ""),
                     address(),
                     why);
-            if (ClientLanguages.failsWithoutField(frame.language())) {
+            if (ClientLanguageCodes.failsWithoutField(frame.language())) {
                 connection.answer(this, frame.answer(SUCCESS, why, Map.of(), ByteString.EMPTY));
-            } else if (ClientLanguages.isCpp(frame.language())) {
+            } else if (ClientLanguageCodes.isCpp(frame.language())) {
                 connection.answer(this, frame.answer(SUCCESS, why, CPP_OFFSET_QUERY_FAILED, ByteString.EMPTY));
             } else {
                 connection.end();
@@ -337,8 +337,8 @@ public final class RemotingRequest {
     void run(Runnable action) {
         try {
             action.run();
-        } catch (RemotingResponseCode.RejectedException refused) {
-            respond(refused.code, refused.why());
+        } catch (RemotingResponseCode.RejectedException rejected) {
+            respond(rejected.code, rejected.why());
         } catch (RuntimeException e) {
             log.error("a request of a remoting client failed code={} address={}", frame.code(), address(), e);
             fail("see the server's log");

@@ -72,14 +72,14 @@ public final class RouteAndHeartbeatHandler {
             call.reject(Code.ILLEGAL_TOPIC, problem.get());
             return;
         }
-        Optional<Status> refusal = telemetry.routeProblem(
+        Optional<Status> rejection = telemetry.routeProblem(
                 call.headers(), call.connection(), request.getTopic().getName());
-        if (refusal.isPresent()) {
+        if (rejection.isPresent()) {
             if (call.headers().python()
                     && !call.headers().userAgent().isEmpty()) { // Remoting clients send no user agent.
                 respond(call, routeBack(request, call.namespace()));
             } else {
-                call.respond(refusal.get());
+                call.respond(rejection.get());
             }
             return;
         }

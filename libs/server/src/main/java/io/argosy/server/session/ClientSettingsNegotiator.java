@@ -1,6 +1,6 @@
 package io.argosy.server.session;
 
-import static io.argosy.wire.protocol.LargeReceivePolicy.ANNOUNCED_BATCH_SIZE;
+import static io.argosy.wire.protocol.PushBatchSizePolicy.ANNOUNCED_BATCH_SIZE;
 
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
@@ -16,8 +16,8 @@ import io.argosy.proto.v2.Subscription;
 import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.protocol.ClientHeaders;
-import io.argosy.wire.protocol.LargeReceivePolicy;
 import io.argosy.wire.protocol.ProtoTimes;
+import io.argosy.wire.protocol.PushBatchSizePolicy;
 import io.argosy.wire.protocol.Statuses;
 import java.util.Optional;
 import java.util.function.Function;
@@ -116,7 +116,7 @@ public final class ClientSettingsNegotiator {
                 // retry a failed message locally and block the other messages that it has received.
                 .setFifo(false)
                 .setReceiveBatchSize(
-                        LargeReceivePolicy.isOfferedTo(client) ? ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
+                        PushBatchSizePolicy.isOfferedTo(client) ? ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
                 .setLongPollingTimeout(ProtoTimes.toProto(own.longPolling()));
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
         if (client.node()) {

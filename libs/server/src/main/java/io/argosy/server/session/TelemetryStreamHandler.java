@@ -49,7 +49,8 @@ import org.slf4j.LoggerFactory;
  * and authorized, and unregistered again if later settings are denied. A stream that stays unregistered is closed after
  * 30 s.
  */
-public final class TelemetryStreamHandler implements ServerCallHandler<ByteString, ByteString>, ProducerStreams {
+public final class TelemetryStreamHandler
+        implements ServerCallHandler<ByteString, ByteString>, TransactionCheckStreams {
 
     private static final int DEPARTED_MAX = 10_000;
 
@@ -77,8 +78,8 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
     private final DelayedActionScheduler later;
     private final ClientSessionAuthorizer gate;
     private final Supplier<Namespaces> namespaces;
-    private final ClientRejectionCache refused;
-    private final UnusedAccessKeyDetector accessKeys = new UnusedAccessKeyDetector();
+    private final ClientRejectionCache rejected;
+    private final IgnoredAccessKeyDetector accessKeys = new IgnoredAccessKeyDetector();
     /** The registered streams by {@link ClientKey}, newest last. No list is empty. */
     private final ConcurrentHashMap<String, List<ClientStream>> streams = new ConcurrentHashMap<>();
 
@@ -113,13 +114,13 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
             ClientActivityListener sightings,
             ClientSessionAuthorizer gate,
             Supplier<Namespaces> namespaces,
-            ClientRejectionCache refused,
+            ClientRejectionCache rejected,
             DelayedActionScheduler later) {
         this.answer = answer;
         this.sightings = sightings;
         this.gate = gate;
         this.namespaces = namespaces;
-        this.refused = refused;
+        this.rejected = rejected;
         this.later = later;
     }
 
@@ -205,7 +206,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
      */
     public Optional<io.argosy.proto.v2.Status> routeProblem(
             ClientHeaders headers, ClientConnection connection, String topic) {
-        return refused.why(key(headers))
+        return rejected.why(key(headers))
                 .or(() -> gate.routeProblem(headers, connection, topic))
                 .or(() -> connectionProblem(headers, connection));
     }
@@ -522,7 +523,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
         private void admit(AccessClaim said, Settings sent, TelemetryCommand answered) {
             claim = Optional.of(said);
             String client = key(headers);
-            refused.forget(client);
+            rejected.forget(client);
             boolean late = departed.remove(client);
             // Check for a namespace change again, because endRenamed() skips a stream whose declared topics are not set
             // yet.
@@ -567,7 +568,7 @@ public final class TelemetryStreamHandler implements ServerCallHandler<ByteStrin
             } else {
                 // An application makes no calls on a push consumer, so the error must reach it during startup. Close
                 // the stream: the client then retries its startup and gets the error from the route lookup.
-                refused.add(key(headers), why, () -> {
+                rejected.add(key(headers), why, () -> {
                     write(TelemetryCommand.newBuilder().setStatus(why).build());
                     // RocketMQ gRPC clients log the gRPC status, but not the status in the command.
                     close(grpcStatus(why.getCode()).withDescription(why.getMessage()));

@@ -292,7 +292,7 @@ final class ResolvedConfigTest {
 
     @Test
     void referenceListsEveryKeyInOrder() {
-        assertThat(ConfigReference.markdown(List.of(HEARTBEAT, ID))).isEqualTo("""
+        assertThat(ConfigDocsGenerator.markdown(List.of(HEARTBEAT, ID))).isEqualTo("""
                         | Key | Default | Allowed values | Description |
                         | --- | --- | --- | --- |
                         | `raft.heartbeat` | `50ms` | 10ms to 10s | Between heartbeats |

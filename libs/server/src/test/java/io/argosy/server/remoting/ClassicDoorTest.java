@@ -195,7 +195,7 @@ class ClassicDoorTest {
             assertThat(answer.fields()).isEmpty();
 
             // Others would take that for 0.
-            int other = ClientLanguages.number("DOTNET");
+            int other = ClientLanguageCodes.number("DOTNET");
             socket.getOutputStream()
                     .write(new RemotingFrame(true, 14, other, 409, 3, 0, "", question, ByteString.EMPTY).encodeHead());
             assertReset(socket);

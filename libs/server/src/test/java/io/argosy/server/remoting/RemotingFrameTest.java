@@ -67,9 +67,9 @@ class RemotingFrameTest {
 
     @Test
     void versionsHaveTheirNames() {
-        assertThat(ClientLanguages.version(401)).isEqualTo("4.9.4");
-        assertThat(ClientLanguages.version(409)).isEqualTo("4.9.8");
-        assertThat(ClientLanguages.version(413)).isEqualTo("5.0.0");
-        assertThat(ClientLanguages.version(479)).isEqualTo("5.3.3");
+        assertThat(ClientLanguageCodes.version(401)).isEqualTo("4.9.4");
+        assertThat(ClientLanguageCodes.version(409)).isEqualTo("4.9.8");
+        assertThat(ClientLanguageCodes.version(413)).isEqualTo("5.0.0");
+        assertThat(ClientLanguageCodes.version(479)).isEqualTo("5.3.3");
     }
 }

@@ -60,7 +60,7 @@ public final class PeerAuthenticator {
     private final ClusterSecret secret;
     private final PeerTls tls;
     private final SecureRandom random;
-    private final PeerRejectionLog refusals;
+    private final PeerRejectionLog rejections;
     private final Set<PeerAuthSession> sessions = ConcurrentHashMap.newKeySet();
 
     /** Creates an authenticator with a new self-signed certificate. */
@@ -77,13 +77,13 @@ public final class PeerAuthenticator {
         this.secret = credentials.secret();
         this.tls = credentials.tls();
         this.random = random;
-        this.refusals = new PeerRejectionLog(nanoClock, credentials::reportRejection);
+        this.rejections = new PeerRejectionLog(nanoClock, credentials::reportRejection);
         secret.onChange(() -> sessions.forEach(session -> session.closeUnless(this::isValid)));
     }
 
     /** Enables TLS and authentication on the listener. Call this once, before the listener is built. */
     public void guard(NettyServerBuilder listener) {
-        tls.on(listener, refusals::rejected);
+        tls.on(listener, rejections::rejected);
         listener.addTransportFilter(new SessionFilter())
                 .intercept(new AuthInterceptor())
                 .addService(new AuthService());
@@ -99,7 +99,7 @@ public final class PeerAuthenticator {
 
     /** Logs at WARN, at most once a second, that an authenticated caller was rejected. */
     public void logRejection(@Nullable SocketAddress address, String reason) {
-        refusals.rejected(address, reason);
+        rejections.rejected(address, reason);
     }
 
     static ByteString nonce(SecureRandom random) {
@@ -135,7 +135,7 @@ public final class PeerAuthenticator {
             sessions.remove(session);
             if (session.gaveUp()) {
                 // A caller that detects a different secret on this server disconnects without finishing.
-                refusals.rejected(
+                rejections.rejected(
                         attributes.get(TRANSPORT_ATTR_REMOTE_ADDR),
                         "it disconnected while authenticating: it may have a different cluster secret");
             }
@@ -207,7 +207,7 @@ public final class PeerAuthenticator {
             proofs.addAll(request.getMoreClientProofsList());
             Proof proof = new Proof(begun, List.copyOf(proofs));
             if (proofs.size() > ClusterSecret.SECRETS_MAX || !isValid(proof)) {
-                refusals.rejected(REMOTE_ADDRESS.get(), "wrong cluster secret, called itself " + printable(begun));
+                rejections.rejected(REMOTE_ADDRESS.get(), "wrong cluster secret, called itself " + printable(begun));
                 answer.onError(Status.UNAUTHENTICATED
                         .withDescription("wrong cluster secret")
                         .asRuntimeException());

@@ -20,7 +20,7 @@ public final class PeerCredentials {
 
     private final ClusterSecret secret;
     private final PeerTls tls;
-    private volatile BiConsumer<String, String> refusals = (address, reason) -> {};
+    private volatile BiConsumer<String, String> rejections = (address, reason) -> {};
 
     private PeerCredentials(ClusterSecret secret, PeerTls tls) {
         this.secret = secret;
@@ -66,11 +66,11 @@ public final class PeerCredentials {
     }
 
     public void onRejection(BiConsumer<String, String> listener) {
-        refusals = listener;
+        rejections = listener;
     }
 
     void reportRejection(String address, String reason) {
-        refusals.accept(address, reason);
+        rejections.accept(address, reason);
     }
 
     ClusterSecret secret() {

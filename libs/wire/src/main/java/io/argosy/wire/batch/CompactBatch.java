@@ -153,10 +153,10 @@ public final class CompactBatch {
             return "a batch of " + count + " messages, 1 to " + COUNT_MAX + " are allowed";
         }
         byte codec = bytes.get(start + CODEC_AT);
-        if (BodyCodec.ofCode(codec).isEmpty()) {
+        if (BodyCompressionCodec.ofCode(codec).isEmpty()) {
             return "codec " + codec + " of a batch is unknown";
         }
-        if ((flags & FLAG_TIMES) != 0 && codec != BodyCodec.NONE.code()) {
+        if ((flags & FLAG_TIMES) != 0 && codec != BodyCompressionCodec.NONE.code()) {
             return "the bodies of messages that wait are compressed";
         }
         if ((flags & FLAG_TIMES) != 0 && (flags & FLAG_GROUPS) != 0) {
@@ -171,7 +171,7 @@ public final class CompactBatch {
             return "meta section of " + metaBytes + " bytes in a batch of " + size;
         }
         int stored = size - HEADER_BYTES - metaBytes;
-        if (codec == BodyCodec.NONE.code() && stored != bodiesBytes) {
+        if (codec == BodyCompressionCodec.NONE.code() && stored != bodiesBytes) {
             return "bodies of " + stored + " bytes instead of " + bodiesBytes;
         }
         if (stored > bodiesBytes) {
@@ -357,8 +357,8 @@ public final class CompactBatch {
         return (bytes.get(start + FLAGS_AT) & FLAG_UNIFORM) != 0;
     }
 
-    public BodyCodec codec() {
-        return BodyCodec.ofCode(bytes.get(start + CODEC_AT)).orElseThrow();
+    public BodyCompressionCodec codec() {
+        return BodyCompressionCodec.ofCode(bytes.get(start + CODEC_AT)).orElseThrow();
     }
 
     /** Returns the uncompressed size of all bodies. */
@@ -409,7 +409,7 @@ public final class CompactBatch {
      */
     public Optional<ByteBuffer> openBodies() {
         ByteBuffer stored = storedBodies();
-        if (codec() == BodyCodec.NONE) {
+        if (codec() == BodyCompressionCodec.NONE) {
             return Optional.of(stored);
         }
         byte[] compressed = new byte[stored.remaining()];
@@ -422,13 +422,13 @@ public final class CompactBatch {
         return new CompactBatchCursor(this);
     }
 
-    /** Writes the ID of a message as {@link MessageIds#LENGTH} ASCII characters. */
+    /** Writes the ID of a message as {@link MessageIdFormatter#LENGTH} ASCII characters. */
     public void writeMessageId(int ordinal, byte[] target, int at) {
-        MessageIds.write(producer(), idSeconds(), idCounter() + ordinal, target, at);
+        MessageIdFormatter.write(producer(), idSeconds(), idCounter() + ordinal, target, at);
     }
 
     public String messageId(int ordinal) {
-        return MessageIds.text(producer(), idSeconds(), idCounter() + ordinal);
+        return MessageIdFormatter.text(producer(), idSeconds(), idCounter() + ordinal);
     }
 
     @Override

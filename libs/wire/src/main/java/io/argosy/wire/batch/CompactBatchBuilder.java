@@ -186,7 +186,7 @@ public final class CompactBatchBuilder {
      *
      * @param producer the random producer ID, or 0 to disable deduplication
      * @param sequence the sequence number among the producer's batches for this queue, starting at 1
-     * @param idSeconds the time part of the message IDs; see {@link MessageIds#seconds}
+     * @param idSeconds the time part of the message IDs; see {@link MessageIdFormatter#seconds}
      * @param idCounter the counter in the first message's ID, which increases by one for each message
      */
     public record HeaderFields(
@@ -194,7 +194,7 @@ public final class CompactBatchBuilder {
 
     /** Encodes the batch without compression. No message may be added afterward. */
     public SealedBatch seal(HeaderFields labels) {
-        return seal(labels, BodyCodec.NONE);
+        return seal(labels, BodyCompressionCodec.NONE);
     }
 
     /**
@@ -202,7 +202,7 @@ public final class CompactBatchBuilder {
      * because they are read individually. No message may be added afterward, but the batch can be sealed again with
      * other header fields.
      */
-    public SealedBatch seal(HeaderFields labels, BodyCodec wanted) {
+    public SealedBatch seal(HeaderFields labels, BodyCompressionCodec wanted) {
         if (count == 0) {
             throw new IllegalStateException("an empty batch");
         }
@@ -210,10 +210,10 @@ public final class CompactBatchBuilder {
         if (waits && times.count() != count) {
             throw new IllegalStateException(times.count() + " times for " + count + " messages");
         }
-        BodyCodec codec = BodyCodec.NONE;
+        BodyCompressionCodec codec = BodyCompressionCodec.NONE;
         byte[] stored = bodies;
         int storedBytes = bodiesBytes;
-        if (wanted != BodyCodec.NONE && !waits) {
+        if (wanted != BodyCompressionCodec.NONE && !waits) {
             byte[] compressed = wanted.compress(bodies, bodiesBytes);
             if (compressed.length < bodiesBytes) {
                 codec = wanted;

@@ -22,7 +22,7 @@
  * flags            54          1  1: all bodies have the same length; 2: messages have attributes;
  *                                 4: messages are delayed or half messages;
  *                                 8: every message has a message group (excludes 4)
- * codec            55          1  compression of the bodies: {@link io.argosy.wire.batch.BodyCodec}
+ * codec            55          1  compression of the bodies: {@link io.argosy.wire.batch.BodyCompressionCodec}
  * bodiesBytes      56          4  uncompressed size of all bodies
  * metaBytes        60          4
  * crc              64          4  CRC-32C of bytes 14 to 63 and of all bytes from 68

@@ -42,7 +42,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
     private final int waitingMax;
     private final int share;
     private final Map<String, CallerQueue> shares = new HashMap<>();
-    private final String refusal;
+    private final String rejection;
 
     /**
      * @param name the prefix of the thread names
@@ -52,7 +52,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
         this.waitingMax = waitingMax;
         this.share = Math.max(1, count / 2);
         threads = DaemonThreads.pool(name, count, IDLE_SECONDS, new ArrayBlockingQueue<>(waitingMax));
-        refusal = count + " calls are in flight and " + waitingMax + (waitingMax == 1 ? " waits" : " wait")
+        rejection = count + " calls are in flight and " + waitingMax + (waitingMax == 1 ? " waits" : " wait")
                 + ": nothing was done, try again in a moment";
     }
 
@@ -78,7 +78,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
                 try {
                     execute(CALLER.get(), Context.current().wrap(() -> serve(call, super::onHalfClose)));
                 } catch (RejectedExecutionException e) {
-                    call.close(Status.RESOURCE_EXHAUSTED.withDescription(refusal), new Metadata());
+                    call.close(Status.RESOURCE_EXHAUSTED.withDescription(rejection), new Metadata());
                 }
             }
         };

@@ -84,7 +84,7 @@ public final class PeerEndpoints {
      */
     public static NettyChannelBuilder channel(InetSocketAddress peer, int inboundBytesMax) {
         NettyChannelBuilder builder = peer.isUnresolved()
-                ? HostChannelFactory.to(peer.getHostString(), peer.getPort())
+                ? UnderscoreHostChannels.to(peer.getHostString(), peer.getPort())
                 : NettyChannelBuilder.forAddress(peer);
         return NetworkBuffers.configure(builder)
                 .usePlaintext()

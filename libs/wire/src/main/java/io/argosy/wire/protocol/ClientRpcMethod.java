@@ -117,13 +117,13 @@ public final class ClientRpcMethod {
     /**
      * Returns the serialized response messages that reject a request with the given status.
      *
-     * @param refused the rejected request, which may be malformed
+     * @param rejected the rejected request, which may be malformed
      */
-    public List<ByteString> errorResponse(Status status, ByteString refused, Instant now) {
+    public List<ByteString> errorResponse(Status status, ByteString rejected, Instant now) {
         Message.Builder answer = response.newBuilderForType()
                 .setField(response.getDescriptorForType().findFieldByName("status"), status);
         if (this == CHANGE_INVISIBLE_DURATION) {
-            keepHandle(answer, hasTooManyFields(refused) ? ByteString.EMPTY : refused);
+            keepHandle(answer, hasTooManyFields(rejected) ? ByteString.EMPTY : rejected);
         }
         ByteString said = answer.build().toByteString();
         return this == RECEIVE_MESSAGE ? List.of(said, delivered(now)) : List.of(said);
@@ -140,9 +140,9 @@ public final class ClientRpcMethod {
      * Copies the receipt handle into the error response. The Java and Go clients adopt the returned handle before they
      * check the status, so an empty handle would lose the message.
      */
-    private static void keepHandle(Message.Builder answer, ByteString refused) {
+    private static void keepHandle(Message.Builder answer, ByteString rejected) {
         try {
-            String handle = ChangeInvisibleDurationRequest.parseFrom(refused).getReceiptHandle();
+            String handle = ChangeInvisibleDurationRequest.parseFrom(rejected).getReceiptHandle();
             answer.setField(answer.getDescriptorForType().findFieldByName("receipt_handle"), handle);
         } catch (InvalidProtocolBufferException e) {
             // A malformed request has no handle to copy, and the status already reports the error.

@@ -33,15 +33,15 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
         for (BrokerGroup group : source.groups()) {
             response.addGroups(view(group).setBatchVersion(source.batchVersion(group.name())));
         }
-        for (RejectedReplica refused : source.rejected()) {
+        for (RejectedReplica rejected : source.rejected()) {
             response.addRefused(RefusedReplica.newBuilder()
-                    .setGroupName(refused.groupName())
-                    .setGroupUuid(bytes(refused.groupUuid()))
-                    .setReplicaId(refused.replica().id())
-                    .setClientAddress(refused.replica().clientHost() + ":"
-                            + refused.replica().clientPort())
-                    .setAdminAddress(refused.replica().adminAddress())
-                    .setReason(refused.reason()));
+                    .setGroupName(rejected.groupName())
+                    .setGroupUuid(bytes(rejected.groupUuid()))
+                    .setReplicaId(rejected.replica().id())
+                    .setClientAddress(rejected.replica().clientHost() + ":"
+                            + rejected.replica().clientPort())
+                    .setAdminAddress(rejected.replica().adminAddress())
+                    .setReason(rejected.reason()));
         }
         answer.onNext(response.build());
         answer.onCompleted();

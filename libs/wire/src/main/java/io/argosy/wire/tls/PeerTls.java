@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Mutual TLS between the servers of a cluster. By default, it needs no CA and no setup: both sides present a
- * certificate derived from the cluster secret ({@link ClusterCertificates}) and verify the other side's certificate. CA-issued
+ * certificate derived from the cluster secret ({@link SecretBoundCertificates}) and verify the other side's certificate. CA-issued
  * certificates with host names can be used instead or in addition.
  */
 public final class PeerTls {
@@ -67,7 +67,7 @@ public final class PeerTls {
 
     /** The certificates and TLS contexts for new connections. */
     private record TlsContexts(
-            ClusterCertificates mark,
+            SecretBoundCertificates mark,
             Content marked,
             SslContext asServer,
             SslContext asClient,
@@ -179,7 +179,7 @@ public final class PeerTls {
 
     private TlsContexts make(List<byte[]> of, Optional<CaMaterial> given)
             throws GeneralSecurityException, SSLException {
-        ClusterCertificates mark = new ClusterCertificates(of);
+        SecretBoundCertificates mark = new SecretBoundCertificates(of);
         SelfSignedCertificate own = mark.newCertificate(random);
         Content marked = new Content(List.of(own.certificate()), own.key());
         boolean isMarkEnough = given.isEmpty() || use == TlsUse.PREFERRED;
@@ -213,10 +213,10 @@ public final class PeerTls {
     /**
      * Makes a listener require TLS and limit unauthenticated connections.
      *
-     * @param refusals called on network threads with the address of each rejected caller and the reason
+     * @param rejections called on network threads with the address of each rejected caller and the reason
      */
-    public void on(NettyServerBuilder listener, BiConsumer<SocketAddress, String> refusals) {
-        listener.protocolNegotiator(new PeerTlsNegotiator(() -> keys.asServer, this::isServer, refusals))
+    public void on(NettyServerBuilder listener, BiConsumer<SocketAddress, String> rejections) {
+        listener.protocolNegotiator(new PeerTlsNegotiator(() -> keys.asServer, this::isServer, rejections))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -285,9 +285,9 @@ public final class PeerTls {
      */
     private final class ClientPortTrust extends BaseTrustManager {
 
-        private final ClusterCertificates mark;
+        private final SecretBoundCertificates mark;
 
-        ClientPortTrust(ClusterCertificates mark) {
+        ClientPortTrust(SecretBoundCertificates mark) {
             this.mark = mark;
         }
 
@@ -305,7 +305,7 @@ public final class PeerTls {
                 proven.add(server);
             } else if (proven.contains(server)) {
                 // The status UNAVAILABLE makes callers try other replicas.
-                throw ClusterCertificates.rejection(
+                throw SecretBoundCertificates.rejection(
                         Status.UNAVAILABLE,
                         "the server at " + server
                                 + " has shown before that it belongs to this cluster, and does not now; if it went back to an older"

@@ -41,18 +41,20 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
     private final Supplier<SslContext> context;
     private final Predicate<SSLSession> isMarked;
-    private final BiConsumer<SocketAddress, String> refusals;
-    private final PreAuthConnectionLimiter strangers = new PreAuthConnectionLimiter();
+    private final BiConsumer<SocketAddress, String> rejections;
+    private final PreAuthConnectionLimiter nonMembers = new PreAuthConnectionLimiter();
 
     /**
      * @param context supplies the current TLS context for each new connection
      * @param isMarked tests whether the caller presented a certificate derived from the cluster secret
      */
     PeerTlsNegotiator(
-            Supplier<SslContext> context, Predicate<SSLSession> isMarked, BiConsumer<SocketAddress, String> refusals) {
+            Supplier<SslContext> context,
+            Predicate<SSLSession> isMarked,
+            BiConsumer<SocketAddress, String> rejections) {
         this.context = context;
         this.isMarked = isMarked;
-        this.refusals = refusals;
+        this.rejections = rejections;
     }
 
     static Runnable closerOf(Attributes attributes) {
@@ -108,7 +110,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
     private final class PeerProtocolDetector extends TlsDetector {
 
         private final GrpcHttp2ConnectionHandler grpcHandler;
-        private final ConnectionGuard caller = strangers.newGuard();
+        private final ConnectionGuard caller = nonMembers.newGuard();
         private @Nullable Http2FrameSizeUpgrade largeFrames;
 
         PeerProtocolDetector(GrpcHttp2ConnectionHandler grpcHandler) {
@@ -134,16 +136,16 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
         protected void onDetected(ChannelHandlerContext channel, boolean encrypted) {
             SslContext now = context.get();
             if (!encrypted) {
-                refusals.accept(channel.channel().remoteAddress(), "it does not use TLS");
+                rejections.accept(channel.channel().remoteAddress(), "it does not use TLS");
                 reject(channel, false, now, TLS_ONLY);
                 return;
             }
-            accept(channel, serverTls(new StreamingTlsContext(now)).newHandler(grpcHandler));
+            accept(channel, serverTls(new BulkDecryptTlsContext(now)).newHandler(grpcHandler));
             SslHandler tls = channel.pipeline().get(SslHandler.class);
             SocketAddress address = channel.channel().remoteAddress();
             var unused = tls.handshakeFuture().addListener(handshake -> {
                 if (!handshake.isSuccess()) {
-                    refusals.accept(address, reason(handshake.cause()));
+                    rejections.accept(address, reason(handshake.cause()));
                 } else if (isMarked.test(tls.engine().getSession())) {
                     caller.authenticated();
                 }

@@ -17,7 +17,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 final class PeerTrustManager extends BaseTrustManager {
 
     private final X509ExtendedTrustManager authority;
-    private final Optional<ClusterCertificates> mark;
+    private final Optional<SecretBoundCertificates> mark;
     private final X509Certificate[] issuers;
 
     /**
@@ -27,7 +27,7 @@ final class PeerTrustManager extends BaseTrustManager {
      *     not accepted
      * @param marked a sample cluster certificate, which supplies the issuer name that all cluster certificates share
      */
-    PeerTrustManager(List<X509Certificate> authorities, Optional<ClusterCertificates> mark, X509Certificate marked)
+    PeerTrustManager(List<X509Certificate> authorities, Optional<SecretBoundCertificates> mark, X509Certificate marked)
             throws GeneralSecurityException {
         this.authority = BaseTrustManager.of(authorities);
         this.mark = mark;
@@ -66,7 +66,7 @@ final class PeerTrustManager extends BaseTrustManager {
     }
 
     private static CertificateException rejection(CertificateException why) {
-        return ClusterCertificates.rejection(
+        return SecretBoundCertificates.rejection(
                 Status.UNAUTHENTICATED, PeerCertificateError.REFUSED + " peer.tlsAuthority here: " + why.getMessage());
     }
 

@@ -50,11 +50,11 @@ public record ServerTlsConfig(
         if (peerFiles.isPresent()) {
             PeerFiles shown = peerFiles.get();
             Path file = shown.own().certificateChain();
-            Optional<String> refusal = shown.rejection(Optional.empty());
-            refusal.ifPresent(why -> warnings.add("other servers reject the certificate in " + file
+            Optional<String> rejection = shown.rejection(Optional.empty());
+            rejection.ifPresent(why -> warnings.add("other servers reject the certificate in " + file
                     + " (peer.tlsCertificate), because it is not valid for the CA in " + shown.authority()
                     + " (peer.tlsAuthority): " + why));
-            for (String host : refusal.isPresent() ? List.<String>of() : forPeers) {
+            for (String host : rejection.isPresent() ? List.<String>of() : forPeers) {
                 shown.rejection(Optional.of(host))
                         .ifPresent(why -> warnings.add("other servers reject the certificate in " + file
                                 + " (peer.tlsCertificate), because they reach this one at " + host

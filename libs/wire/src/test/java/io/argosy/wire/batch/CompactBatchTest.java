@@ -59,7 +59,7 @@ class CompactBatchTest {
     }
 
     private static ByteBuffer waiting(long... times) {
-        return builderOf(times).seal(LABELS, BodyCodec.LZ4).toByteBuffer();
+        return builderOf(times).seal(LABELS, BodyCompressionCodec.LZ4).toByteBuffer();
     }
 
     private static byte[] copy(ByteBuffer bytes) {
@@ -95,7 +95,7 @@ class CompactBatchTest {
         assertThat(batch.sequence()).isEqualTo(7);
         assertThat(batch.bornMillis()).isEqualTo(1_700_000_000_123L);
         assertThat(batch.bornHost()).isEqualTo("host");
-        assertThat(batch.codec()).isEqualTo(BodyCodec.NONE);
+        assertThat(batch.codec()).isEqualTo(BodyCompressionCodec.NONE);
         assertThat(bodies(batch)).containsExactly("first", "second", "x".repeat(300));
     }
 
@@ -112,7 +112,7 @@ class CompactBatchTest {
         assertThat(List.of(delayed, halves)).allSatisfy(batch -> {
             assertThat(batch.isPending()).isTrue();
             assertThat(batch.version()).isEqualTo(CompactBatch.VERSION_2);
-            assertThat(batch.codec()).isEqualTo(BodyCodec.NONE);
+            assertThat(batch.codec()).isEqualTo(BodyCompressionCodec.NONE);
         });
         assertThat(sound(mixed()).batch().version()).isEqualTo(CompactBatch.VERSION);
     }
@@ -227,13 +227,13 @@ class CompactBatchTest {
     @Test
     void idsCountUpFromTheFirst() {
         CompactBatch batch = CompactBatch.of(uniform());
-        byte[] id = new byte[MessageIds.LENGTH];
+        byte[] id = new byte[MessageIdFormatter.LENGTH];
 
         batch.writeMessageId(0, id, 0);
         assertThat(new String(id, UTF_8)).isEqualTo("010123456789ABCDEF08F0D180FFFFFFFE");
         batch.writeMessageId(3, id, 0);
         assertThat(new String(id, UTF_8)).isEqualTo("010123456789ABCDEF08F0D18000000001");
-        assertThat(MessageIds.text(batch.producer(), batch.idSeconds(), batch.idCounter() + 3))
+        assertThat(MessageIdFormatter.text(batch.producer(), batch.idSeconds(), batch.idCounter() + 3))
                 .isEqualTo(new String(id, UTF_8));
     }
 
@@ -315,9 +315,9 @@ class CompactBatchTest {
 
     @ParameterizedTest
     @EnumSource(
-            value = BodyCodec.class,
+            value = BodyCompressionCodec.class,
             names = {"LZ4", "ZSTD"})
-    void compressedBodiesComeOutAsTheyWere(BodyCodec codec) {
+    void compressedBodiesComeOutAsTheyWere(BodyCompressionCodec codec) {
         CompactBatchBuilder builder = builder();
         for (int i = 0; i < 200; i++) {
             builder.add(body("the same words again and again " + i));
@@ -333,7 +333,7 @@ class CompactBatchTest {
         assertThat(bodies(sound(bytes.asReadOnlyBuffer()).batch())).hasSize(200);
     }
 
-    private static ByteBuffer repetitive(BodyCodec codec) {
+    private static ByteBuffer repetitive(BodyCompressionCodec codec) {
         CompactBatchBuilder builder = builder();
         for (int i = 0; i < 200; i++) {
             builder.add(body("the same words again and again " + i));
@@ -342,8 +342,8 @@ class CompactBatchTest {
     }
 
     @ParameterizedTest
-    @EnumSource(BodyCodec.class)
-    void bodiesThatGetNoShorterStayAsTheyAre(BodyCodec codec) {
+    @EnumSource(BodyCompressionCodec.class)
+    void bodiesThatGetNoShorterStayAsTheyAre(BodyCompressionCodec codec) {
         CompactBatchBuilder builder = builder();
         byte[] random = new byte[2000];
         new Random(1).nextBytes(random);
@@ -351,15 +351,15 @@ class CompactBatchTest {
 
         CompactBatch batch = sound(builder.seal(LABELS, codec).toByteBuffer()).batch();
 
-        assertThat(batch.codec()).isEqualTo(BodyCodec.NONE);
+        assertThat(batch.codec()).isEqualTo(BodyCompressionCodec.NONE);
         assertThat(batch.openBodies().orElseThrow()).isEqualTo(ByteBuffer.wrap(random));
     }
 
     @ParameterizedTest
     @EnumSource(
-            value = BodyCodec.class,
+            value = BodyCompressionCodec.class,
             names = {"LZ4", "ZSTD"})
-    void whateverCompressedBodiesHoldOpeningThemTakesNoMoreThanWasSaid(BodyCodec codec) {
+    void whateverCompressedBodiesHoldOpeningThemTakesNoMoreThanWasSaid(BodyCompressionCodec codec) {
         ByteBuffer whole = repetitive(codec);
         int bodiesAt = whole.remaining() - 40;
         for (int at = bodiesAt; at < whole.remaining(); at++) {
@@ -378,9 +378,9 @@ class CompactBatchTest {
 
     @ParameterizedTest
     @EnumSource(
-            value = BodyCodec.class,
+            value = BodyCompressionCodec.class,
             names = {"LZ4", "ZSTD"})
-    void bodiesThatOpenToAnotherSizeAreNotOpened(BodyCodec codec) {
+    void bodiesThatOpenToAnotherSizeAreNotOpened(BodyCompressionCodec codec) {
         byte[] compressed = codec.compress(new byte[10_000], 10_000);
 
         assertThat(codec.decompress(compressed, 10_000)).hasValue(new byte[10_000]);

@@ -13,7 +13,7 @@ import io.argosy.cli.basics.ConfirmationOption;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.output.TerminalTable;
-import io.argosy.cli.topics.TopicExpander;
+import io.argosy.cli.topics.TopicBrokerGroupSpreader;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.BrokerGroupStage;
@@ -136,7 +136,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                 if (left.getKind() == Left.Kind.ONLY_PLACE) {
                     Group to = TopicPlacementPolicy.order(left.getTopic(), staying, Group::name)
                             .get(0);
-                    TopicExpander.spread(
+                    TopicBrokerGroupSpreader.spread(
                             admin,
                             new BrokerGroupFanOut(common::note),
                             left.getTopic(),

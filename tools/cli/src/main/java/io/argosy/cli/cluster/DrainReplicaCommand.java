@@ -1,8 +1,8 @@
 package io.argosy.cli.cluster;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.BlockingDelays;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Sleeper;
 import io.argosy.admin.change.MembershipOperations;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.health.NoLeaderDiagnosis;
@@ -99,7 +99,7 @@ final class DrainReplicaCommand extends SingleReplicaCommand {
                 said = obstacle.get();
                 common.note("waiting: " + said);
             }
-            BlockingDelays.sleep(PAUSE);
+            Sleeper.sleep(PAUSE);
         }
     }
 

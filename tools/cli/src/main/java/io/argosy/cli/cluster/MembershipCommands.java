@@ -7,7 +7,7 @@ import io.argosy.admin.change.MembershipOperations;
 import io.argosy.admin.change.TransferLeadership;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.health.ObservedReplica;
-import io.argosy.cli.connection.ChangeCommand;
+import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.cli.connection.SingleBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -208,7 +208,7 @@ final class MembershipCommands {
                         + " over shortly afterwards."
             },
             footer = "argosy raft transfer --to 2")
-    static final class Transfer extends ChangeCommand {
+    static final class Transfer extends ClusterChangeCommand {
         @Option(
                 names = "--to",
                 paramLabel = "N",

@@ -107,9 +107,9 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
         Map<ReplicaId, String> lost = new LinkedHashMap<>();
         dead.forEach((id, address) -> lost.put(new ReplicaId(id), address));
         PlanResult judged = loss.plan(lost.keySet(), Optional.ofNullable(from).map(ReplicaId::new));
-        if (judged instanceof PlanResult.Rejected refused) {
+        if (judged instanceof PlanResult.Rejected rejected) {
             print(survivors, Optional.empty(), false);
-            throw CommandFailure.rejected(refused.reason());
+            throw CommandFailure.rejected(rejected.reason());
         }
         PlanResult.RecoveryPlan plan = (PlanResult.RecoveryPlan) judged;
         lost.forEach(RecoverQuorumCommand::requireUnreachable);

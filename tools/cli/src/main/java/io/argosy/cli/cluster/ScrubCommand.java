@@ -1,11 +1,11 @@
 package io.argosy.cli.cluster;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.BlockingDelays;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.Sleeper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.health.ClusterHealth;
@@ -181,7 +181,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                 nextLineNanos = System.nanoTime() + LINE_NANOS;
                 seen.forEach((replica, now) -> common.note(progress(label + replica, now)));
             }
-            BlockingDelays.sleep(PAUSE);
+            Sleeper.sleep(PAUSE);
         }
     }
 

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
  * The base class of {@code topic undelete} and {@code group undelete}. Restores a deleted resource in all its broker
  * groups, and resolves name conflicts.
  */
-public abstract class AbstractUndeleteCommand extends ChangeCommand {
+public abstract class AbstractUndeleteCommand extends ClusterChangeCommand {
 
     @Option(
             names = "--replace",

@@ -1,7 +1,7 @@
 package io.argosy.cli.connection;
 
 import io.argosy.admin.CommandFailure;
-import io.argosy.benchmarks.OptionDefaults;
+import io.argosy.benchmarks.ConnectionOptionDefaults;
 import java.util.Map;
 import java.util.Optional;
 
@@ -24,7 +24,7 @@ public record CliEnvironment(Map<String, String> environment, Optional<ProfileSt
 
     /** Returns the value of {@code ARGOSY_PROFILE}. */
     public Optional<String> profileOfShell() {
-        return OptionDefaults.in(environment).of("profile");
+        return ConnectionOptionDefaults.in(environment).of("profile");
     }
 
     /** Returns the name of the profile that commands use if {@code --profile} is omitted. */

@@ -4,7 +4,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EndpointProbe;
+import io.argosy.admin.ConnectionFailureProbe;
 import io.argosy.admin.FileErrorText;
 import io.argosy.admin.RetryingClusterClient;
 import io.argosy.admin.UserCredential;
@@ -264,7 +264,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         }
         watched = true;
         CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
-                .execute(() -> EndpointProbe.problem(endpoints()).ifPresent(this::retrying));
+                .execute(() -> ConnectionFailureProbe.problem(endpoints()).ifPresent(this::retrying));
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.argosy.cli.connection;
 
-import io.argosy.benchmarks.OptionDefaults;
+import io.argosy.benchmarks.ConnectionOptionDefaults;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.OptionSpec;
  * <p>Credentials for one cluster must not be sent to another. A command with an explicit address therefore uses no
  * profile unless {@code --profile} names one, and {@code --profile} disables the environment variables.
  */
-public final class ConnectionDefaults implements OptionDefaults {
+public final class ConnectionDefaults implements ConnectionOptionDefaults {
 
     /**
      * Maps a profile option to the explicitly given options that make the CLI ignore it. For example, an explicit user
@@ -26,10 +26,11 @@ public final class ConnectionDefaults implements OptionDefaults {
             "tls-insecure", List.of("tls-ca"));
 
     private final CommandSpec command;
-    private final OptionDefaults environment;
+    private final ConnectionOptionDefaults environment;
     private final Optional<ConnectionProfile> profile;
 
-    private ConnectionDefaults(CommandSpec command, OptionDefaults environment, Optional<ConnectionProfile> profile) {
+    private ConnectionDefaults(
+            CommandSpec command, ConnectionOptionDefaults environment, Optional<ConnectionProfile> profile) {
         this.command = command;
         this.environment = environment;
         this.profile = profile;
@@ -37,11 +38,11 @@ public final class ConnectionDefaults implements OptionDefaults {
 
     /** Resolves the defaults for a parsed command. */
     static ConnectionDefaults of(CommandSpec command, CliEnvironment around) {
-        OptionDefaults environment = OptionDefaults.in(around.environment());
-        Optional<String> named = OptionDefaults.given(command, "profile");
+        ConnectionOptionDefaults environment = ConnectionOptionDefaults.in(around.environment());
+        Optional<String> named = ConnectionOptionDefaults.given(command, "profile");
         if (named.isPresent() && !named.get().equals(ProfileStore.NONE)) {
             ConnectionProfile profile = around.requireProfiles().readForUse(named.get());
-            return new ConnectionDefaults(command, OptionDefaults.in(Map.of()), Optional.of(profile));
+            return new ConnectionDefaults(command, ConnectionOptionDefaults.in(Map.of()), Optional.of(profile));
         }
         boolean without = named.isPresent()
                 || hasExplicitAddress(command)
@@ -59,7 +60,7 @@ public final class ConnectionDefaults implements OptionDefaults {
      */
     private static boolean hasExplicitAddress(CommandSpec command) {
         OptionSpec admin = command.findOption("--admin");
-        return OptionDefaults.given(command, "endpoints").isPresent() || (admin != null && admin.required());
+        return ConnectionOptionDefaults.given(command, "endpoints").isPresent() || (admin != null && admin.required());
     }
 
     @Override
@@ -69,7 +70,7 @@ public final class ConnectionDefaults implements OptionDefaults {
 
     private Optional<String> ofProfile(String option) {
         boolean givesWay = SUPPRESSED_BY.getOrDefault(option, List.of()).stream()
-                .anyMatch(other -> OptionDefaults.given(command, other)
+                .anyMatch(other -> ConnectionOptionDefaults.given(command, other)
                         .or(() -> environment.of(other))
                         .isPresent());
         return givesWay ? Optional.empty() : profile.map(used -> used.options().get(option));
@@ -90,13 +91,13 @@ public final class ConnectionDefaults implements OptionDefaults {
      * default.
      */
     public String origin(String option) {
-        if (OptionDefaults.given(command, option)
+        if (ConnectionOptionDefaults.given(command, option)
                 .filter(value -> !value.equals("false"))
                 .isPresent()) {
             return "option";
         }
         if (environment.of(option).isPresent()) {
-            return OptionDefaults.variable(option);
+            return ConnectionOptionDefaults.variable(option);
         }
         return ofProfile(option)
                 .flatMap(value -> profile())

@@ -1,6 +1,6 @@
 package io.argosy.cli.connection;
 
-import io.argosy.benchmarks.OptionDefaults;
+import io.argosy.benchmarks.ConnectionOptionDefaults;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** The options of the root command, which precede the subcommand, as in {@code argosy -e HOST:PORT topic list}. */
-public abstract class RootCommandOptions implements OptionDefaults.Source {
+public abstract class RootCommandOptions implements ConnectionOptionDefaults.Source {
 
     private final CliEnvironment surroundings;
 
@@ -38,7 +38,7 @@ public abstract class RootCommandOptions implements OptionDefaults.Source {
     }
 
     @Override
-    public final OptionDefaults defaultsOf(CommandSpec command) {
+    public final ConnectionOptionDefaults defaultsOf(CommandSpec command) {
         return ConnectionDefaults.of(command, surroundings);
     }
 

@@ -2,7 +2,7 @@ package io.argosy.cli.dlq;
 
 import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.RedriveDeadLetters;
-import io.argosy.cli.connection.ChangeCommand;
+import io.argosy.cli.connection.ClusterChangeCommand;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
             "argosy dlq redrive billing --only-this-group --tag refund --rate 100",
             "argosy dlq redrive billing --dry-run"
         })
-final class DlqRedriveCommand extends ChangeCommand {
+final class DlqRedriveCommand extends ClusterChangeCommand {
 
     @Parameters(paramLabel = "GROUP", description = "Consumer group that failed to process the messages")
     private String group = "";

@@ -96,13 +96,12 @@ public final class ConsumerGroupCommand extends ParentCommand {
                 if (group.conflicts().isEmpty() && !group.broadcasting()) {
                     notes.addAll(filterNotes(answer.getFiltersList()));
                 }
-                answer.getRefusedFiltersList().forEach(filter -> notes.add(refusedNote(filter)));
+                answer.getRefusedFiltersList().forEach(filter -> notes.add(rejectedNote(filter)));
                 answer.getAbsentFiltersList().forEach(filter -> notes.add(absentNote(filter)));
             }
             group.conflicts().stream()
                     .flatMap(conflict -> ConsumerConflictIssues.of(name, conflict).stream())
-                    .forEach(trouble ->
-                            notes.add("!! " + ControlCharEscaper.shown(trouble.what()) + " " + trouble.next()));
+                    .forEach(issue -> notes.add("!! " + ControlCharEscaper.shown(issue.what()) + " " + issue.next()));
             if (group.broadcasting()) {
                 notes.add("broadcasting consumers store their own offsets, so the broker cannot show their lag");
             }
@@ -140,7 +139,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     .toList();
         }
 
-        private static String refusedNote(RefusedFilter filter) {
+        private static String rejectedNote(RefusedFilter filter) {
             return "!! topic " + filter.getTopic() + ": client " + ControlCharEscaper.shown(filter.getClientId())
                     + " receives nothing, because its filter was rejected: " + (filter.getSql() ? "SQL " : "tags ")
                     + ControlCharEscaper.shown(filter.getExpression()) + ": "

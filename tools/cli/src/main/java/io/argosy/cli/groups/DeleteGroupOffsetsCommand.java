@@ -3,7 +3,7 @@ package io.argosy.cli.groups;
 import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.DeleteGroupOffsets;
 import io.argosy.cli.basics.ConfirmationOption;
-import io.argosy.cli.connection.ChangeCommand;
+import io.argosy.cli.connection.ClusterChangeCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
                     + " 'argosy group alter --from'."
         },
         footer = "argosy group forget billing orders --yes")
-final class DeleteGroupOffsetsCommand extends ChangeCommand {
+final class DeleteGroupOffsetsCommand extends ClusterChangeCommand {
 
     @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
     private String name = "";

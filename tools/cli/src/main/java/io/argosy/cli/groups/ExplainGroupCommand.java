@@ -2,10 +2,10 @@ package io.argosy.cli.groups;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.BlockingDelays;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Sleeper;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
@@ -81,7 +81,7 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
             var described = read(admin, new DescribeGroup(name)).merged();
             List<Group> groups = admin.groups();
             LagSample first = sample(admin, groups);
-            BlockingDelays.sleep(first.seen.known() ? measured : Duration.ZERO);
+            Sleeper.sleep(first.seen.known() ? measured : Duration.ZERO);
             LagSample second = sample(admin, groups);
             if (!second.seen.known()) {
                 throw CommandFailure.failed(

@@ -4,7 +4,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.ConfigureGroup;
 import io.argosy.admin.format.Durations;
-import io.argosy.cli.connection.ChangeCommand;
+import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest.Delays;
 import io.argosy.proto.v1.GroupSettingsInfo;
@@ -34,7 +34,7 @@ final class GroupSettingsCommands {
     private GroupSettingsCommands() {}
 
     /** The base class of commands that change the settings of one consumer group and print the result. */
-    private abstract static class Configure extends ChangeCommand {
+    private abstract static class Configure extends ClusterChangeCommand {
 
         @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
         String name = "";

@@ -1,9 +1,9 @@
 package io.argosy.cli.groups;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.BlockingDelays;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Sleeper;
 import io.argosy.admin.health.AggregatedGroupStats;
 import io.argosy.admin.health.GroupMeasurements;
 import io.argosy.admin.health.GroupStatsSample;
@@ -115,7 +115,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
             }
             if (late != null) {
                 rows(admin, brokerGroup.each(saidByTheSecondLook -> {}));
-                BlockingDelays.sleep(ExplainGroupCommand.SAMPLE_INTERVAL);
+                Sleeper.sleep(ExplainGroupCommand.SAMPLE_INTERVAL);
             }
             BrokerGroupFanOut each = brokerGroup.each(common::note);
             if (deleted) {

@@ -4,7 +4,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.ResetGroupOffsets;
 import io.argosy.admin.format.TimeArgumentParser;
-import io.argosy.cli.connection.ChangeCommand;
+import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.proto.v1.SeekGroupRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,7 +58,7 @@ final class SeekCommands {
     }
 
     /** The base class of commands that reset the offsets of one consumer group in one topic. */
-    private abstract static class OffsetResetCommand extends ChangeCommand {
+    private abstract static class OffsetResetCommand extends ClusterChangeCommand {
 
         @Parameters(index = "0", paramLabel = "GROUP", description = "Name of the consumer group")
         private String group = "";

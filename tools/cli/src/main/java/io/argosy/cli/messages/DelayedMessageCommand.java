@@ -8,7 +8,7 @@ import io.argosy.admin.change.RecallDelayedMessage;
 import io.argosy.admin.query.CountDelayedMessages;
 import io.argosy.admin.query.ListDelayedMessages;
 import io.argosy.cli.basics.ParentCommand;
-import io.argosy.cli.connection.ChangeCommand;
+import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.cli.output.TerminalTable;
 import java.time.Duration;
@@ -108,7 +108,7 @@ public final class DelayedMessageCommand extends ParentCommand {
             name = "recall",
             description = "Recalls (cancels) a delayed message. Exits with code 4 if the message is already due.",
             footer = "argosy timer recall HANDLE")
-    static final class Recall extends ChangeCommand {
+    static final class Recall extends ClusterChangeCommand {
         @Parameters(
                 paramLabel = "HANDLE",
                 description = "Recall handle, from the send receipt or from 'argosy timer list'")

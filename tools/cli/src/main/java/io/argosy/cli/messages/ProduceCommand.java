@@ -2,11 +2,11 @@ package io.argosy.cli.messages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.admin.BlockingDelays;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.MissingTopicErrors;
 import io.argosy.admin.RetryingClusterClient;
+import io.argosy.admin.Sleeper;
 import io.argosy.admin.change.SendMessage;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
@@ -156,7 +156,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private static final Duration DELAY_MAX = Duration.ofDays(366);
 
     private Optional<Instant> dueTime = Optional.empty();
-    private InputLineFormat lineFormat = InputLineFormat.PLAIN;
+    private LineToMessageParser lineFormat = LineToMessageParser.PLAIN;
 
     private long startNanos;
 
@@ -217,7 +217,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 "--skip-lines requires --file and must be 0 or more");
         if (format != null) {
             CommandFailure.usageIf(source.file == null, "--format requires --file");
-            lineFormat = InputLineFormat.of(format);
+            lineFormat = LineToMessageParser.of(format);
         }
         CommandFailure.usageIf(
                 columns != null && (source.file == null || format != null),
@@ -243,11 +243,11 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     }
 
     private int sendFile(Path file) throws IOException {
-        Optional<Map<CsvHeaderFormat.MessageField, String>> titles =
-                Optional.ofNullable(columns).map(CsvHeaderFormat::wanted);
+        Optional<Map<CsvColumnMapping.MessageField, String>> titles =
+                Optional.ofNullable(columns).map(CsvColumnMapping::wanted);
         try (InputLineReader lines = InputLineReader.open(file, lineFormat.lineBytesMax())) {
             if (titles.isPresent()) {
-                CsvHeaderFormat found = CsvHeaderFormat.find(lines, titles.get());
+                CsvColumnMapping found = CsvColumnMapping.find(lines, titles.get());
                 if (found.titleLine() > 1) {
                     common.note("argosy: skipped the lines before the header row, which is line " + found.titleLine());
                 }
@@ -337,8 +337,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
 
     private int sendOneWay(BulkMessageSender.BodySource bodies) {
         ProgressLine progress = new ProgressLine("messages sent", common.progress());
-        long refused = 0;
-        String firstRefused = "";
+        long rejected = 0;
+        String firstRejected = "";
         try (RetryingClusterClient client = common.client();
                 progress;
                 Producer producer = producer(client)) {
@@ -348,16 +348,16 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                     producer.sendOneWay(BulkMessageSender.message(this::message, next.get()));
                     progress.add(1);
                 } catch (CommandFailure | ArgosyException.Refused e) {
-                    if (e instanceof ArgosyException.Refused topicRefused && isTopicError(topicRefused)) {
-                        throw SendMessage.explained(topicRefused, topic, common.access());
+                    if (e instanceof ArgosyException.Refused topicRejected && isTopicError(topicRejected)) {
+                        throw SendMessage.explained(topicRejected, topic, common.access());
                     }
                     if (source.file == null) {
                         throw e;
                     }
-                    refused++;
-                    firstRefused = firstRefused.isEmpty()
+                    rejected++;
+                    firstRejected = firstRejected.isEmpty()
                             ? TextFormatting.format("line %,d: %s", next.get().number(), e.getMessage())
-                            : firstRefused;
+                            : firstRejected;
                 }
             }
         } catch (IOException e) {
@@ -371,26 +371,26 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 JsonDocuments.object()
                         .put("topic", topic)
                         .put("sent", sent)
-                        .put("refused", refused)
+                        .put("refused", rejected)
                         .put("millis", progress.elapsed().toMillis()),
                 () -> TextFormatting.format("sent %,d without waiting for acknowledgements%n", sent));
-        if (refused == 0) {
+        if (rejected == 0) {
             return CliExitCodes.OK;
         }
         common.note(
-                TextFormatting.format("argosy: skipped %,d invalid line(s). The first is %s", refused, firstRefused));
+                TextFormatting.format("argosy: skipped %,d invalid line(s). The first is %s", rejected, firstRejected));
         return sent == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
     }
 
     /** Returns whether the error concerns the topic, so that all other lines would be rejected too. */
-    private static boolean isTopicError(ArgosyException.Refused refused) {
-        return refused.code() == MissingTopicErrors.TOPIC_NOT_FOUND || refused.code() == Code.ILLEGAL_TOPIC_VALUE;
+    private static boolean isTopicError(ArgosyException.Refused rejected) {
+        return rejected.code() == MissingTopicErrors.TOPIC_NOT_FOUND || rejected.code() == Code.ILLEGAL_TOPIC_VALUE;
     }
 
     /** Sleeps as long as needed to stay within {@code --rate}. */
     private void pace(long sent) {
         if (rate != null) {
-            BlockingDelays.pace(startNanos, sent, rate);
+            Sleeper.pace(startNanos, sent, rate);
         }
     }
 }

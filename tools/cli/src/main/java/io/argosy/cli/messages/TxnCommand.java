@@ -7,7 +7,7 @@ import io.argosy.admin.change.ClusterChange;
 import io.argosy.admin.change.EndTransaction;
 import io.argosy.admin.query.ListTransactions;
 import io.argosy.cli.basics.ParentCommand;
-import io.argosy.cli.connection.ChangeCommand;
+import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -56,7 +56,7 @@ public final class TxnCommand extends ParentCommand {
     }
 
     /** The base class of the commit and rollback commands. */
-    abstract static class EndTransactionCommand extends ChangeCommand {
+    abstract static class EndTransactionCommand extends ClusterChangeCommand {
         @Parameters(paramLabel = "TRANSACTION", description = "Transaction ID, as shown by 'argosy txn list'")
         private String id = "";
 

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.health.AlertThreshold;
 import io.argosy.cli.basics.ParentCommand;
-import io.argosy.server.ops.MetricList;
+import io.argosy.server.ops.MetricCatalog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -71,7 +71,8 @@ public final class GenerateMonitoringCommand extends ParentCommand {
 
         @Override
         public void run() {
-            job.print(new GrafanaDashboardGenerator(MetricList.all(), job.pattern()).json() + System.lineSeparator());
+            job.print(
+                    new GrafanaDashboardGenerator(MetricCatalog.all(), job.pattern()).json() + System.lineSeparator());
         }
     }
 

@@ -3,7 +3,7 @@ package io.argosy.cli.monitoring;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.JsonDocuments;
-import io.argosy.server.ops.MetricList.Metric;
+import io.argosy.server.ops.MetricCatalog.Metric;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.argosy.cli.profiles;
 
-import io.argosy.admin.EndpointProbe;
-import io.argosy.benchmarks.OptionDefaults;
+import io.argosy.admin.ConnectionFailureProbe;
+import io.argosy.benchmarks.ConnectionOptionDefaults;
 import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.cli.connection.ConnectionProfile;
@@ -40,7 +40,7 @@ public record LocalClusterProfile(String name, boolean isCurrent) {
                 .saveStarted(
                         new ConnectionProfile(name, options, Optional.of(folder.toAbsolutePath())),
                         LocalClusterProfile::defaultIsTaken);
-        OptionDefaults variables = OptionDefaults.in(around.environment());
+        ConnectionOptionDefaults variables = ConnectionOptionDefaults.in(around.environment());
         boolean isOverruled = options.keySet().stream()
                 .anyMatch(option -> variables.of(option).isPresent());
         return new LocalClusterProfile(taken, !isOverruled && around.current().equals(Optional.of(taken)));
@@ -51,7 +51,8 @@ public record LocalClusterProfile(String name, boolean isCurrent) {
      * too. A rejection also identifies a cluster.
      */
     private static boolean defaultIsTaken() {
-        if (EndpointProbe.problem(ClusterConnectionOptions.ENDPOINTS_DEFAULT).isPresent()) {
+        if (ConnectionFailureProbe.problem(ClusterConnectionOptions.ENDPOINTS_DEFAULT)
+                .isPresent()) {
             return false;
         }
         try (ArgosyClient client = ArgosyClient.builder()

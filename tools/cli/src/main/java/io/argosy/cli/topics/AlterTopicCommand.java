@@ -2,7 +2,7 @@ package io.argosy.cli.topics;
 
 import io.argosy.admin.change.AlterTopic;
 import io.argosy.admin.change.ClusterChange;
-import io.argosy.cli.connection.ChangeCommand;
+import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicPermission;
 import io.argosy.proto.v1.TopicType;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
                     + " start using them within 30 seconds."
         },
         footer = {"argosy topic alter orders --retention 7d", "argosy topic alter orders --queues +4"})
-final class AlterTopicCommand extends ChangeCommand {
+final class AlterTopicCommand extends ClusterChangeCommand {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String name = "";

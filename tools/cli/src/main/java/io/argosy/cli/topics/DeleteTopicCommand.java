@@ -194,13 +194,13 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    static String describeLoss(DescribeTopicResponse topic, boolean forGood) {
+    static String describeLoss(DescribeTopicResponse topic, boolean permanently) {
         StringBuilder text =
                 new StringBuilder("this deletes topic " + topic.getTopic().getName() + " and its " + contents(topic));
         String undo = topic.getCanComeBack()
                 ? "; it can be restored for 24 hours"
                 : " permanently, because the feature level is below 9";
-        text.append(forGood ? " permanently" : undo);
+        text.append(permanently ? " permanently" : undo);
         if (topic.getConsumerGroupsCount() > 0) {
             text.append("; consumer groups that read it: ").append(String.join(", ", topic.getConsumerGroupsList()));
         }
@@ -214,7 +214,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
                         + " topic.autoCreate is on. Stop the producers first");
             }
         }
-        if (!forGood && topic.getCanComeBack() && isFifo(topic)) {
+        if (!permanently && topic.getCanComeBack() && isFifo(topic)) {
             text.append("; ").append(FIFO_WARNING);
         }
         return text.toString();

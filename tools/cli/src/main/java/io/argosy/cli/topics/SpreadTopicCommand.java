@@ -5,13 +5,13 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.CreateTopic;
-import io.argosy.admin.change.NewTopicRouting;
+import io.argosy.admin.change.NewTopicPlacer;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.ListTopics.Row;
-import io.argosy.admin.query.TopicByBrokerGroup;
+import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.admin.BrokerGroups;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import java.util.ArrayList;
@@ -75,26 +75,26 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             each.requireAll("no other broker group has topic " + name);
             throw CommandFailure.missing("there is no topic " + name + "; 'argosy topic list' lists the topics");
         }
-        List<Group> targets = BrokerGroups.staying(lists.stream()
+        List<Group> targets = BrokerGroupChooser.staying(lists.stream()
                 .map(GroupResult::group)
                 .filter(group -> wanted.contains(group.name()))
                 .toList());
         List<Row> rows = new ArrayList<>();
         for (List<GroupResult<TopicInfo>> parts : topics.values()) {
-            List<GroupResult<TopicInfo>> added = spread(admin, each, new TopicByBrokerGroup(parts), targets);
+            List<GroupResult<TopicInfo>> added = spread(admin, each, new TopicSettingsByBrokerGroup(parts), targets);
             if (!all) {
-                added.forEach(place -> NewTopicRouting.awaitRoute(common.access(), name, place));
+                added.forEach(place -> NewTopicPlacer.awaitRoute(common.access(), name, place));
             }
             if (!all || !added.isEmpty()) {
                 parts.addAll(added);
-                rows.addAll(new TopicByBrokerGroup(parts).rows());
+                rows.addAll(new TopicSettingsByBrokerGroup(parts).rows());
             }
         }
         common.output().list("Topic", rows, ListTopics.FIELDS);
     }
 
     private List<GroupResult<TopicInfo>> spread(
-            AdminClient admin, BrokerGroupFanOut each, TopicByBrokerGroup topic, List<Group> targets) {
+            AdminClient admin, BrokerGroupFanOut each, TopicSettingsByBrokerGroup topic, List<Group> targets) {
         List<Group> without = targets.stream()
                 .filter(group -> !topic.groups().contains(group))
                 .toList();
@@ -102,7 +102,7 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             return List.of();
         }
         TopicInfo settings = topic.newest();
-        if (all && TopicExpander.problem(settings).isPresent()) {
+        if (all && TopicBrokerGroupSpreader.problem(settings).isPresent()) {
             if (settings.getType() == TopicType.TOPIC_TYPE_FIFO) {
                 common.note("note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
             }
@@ -110,7 +110,7 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
         }
         try {
             OptionalInt count = queues == null ? OptionalInt.empty() : OptionalInt.of(queues);
-            return TopicExpander.spread(admin, each, settings.getName(), topic.groups(), without, count);
+            return TopicBrokerGroupSpreader.spread(admin, each, settings.getName(), topic.groups(), without, count);
         } catch (CommandFailure e) {
             if (!all || !e.isRejected()) {
                 throw e;

@@ -8,7 +8,7 @@ import io.argosy.admin.query.DescribeTopic;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.basics.ParentCommand;
-import io.argosy.cli.connection.ChangeCommand;
+import io.argosy.cli.connection.ClusterChangeCommand;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.cli.output.TerminalTable;
 import io.argosy.proto.v1.TopicType;
@@ -42,7 +42,7 @@ public final class TopicCommand extends ParentCommand {
                     + " several broker groups, pass --groups or --broker-group.",
             footer = {"argosy topic create orders --queues 8 --retention 7d", "argosy topic create payments --type fifo"
             })
-    static final class Create extends ChangeCommand {
+    static final class Create extends ClusterChangeCommand {
         @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
         private String name = "";
 

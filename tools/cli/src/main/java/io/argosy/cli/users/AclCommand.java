@@ -363,7 +363,7 @@ public final class AclCommand extends ParentCommand {
             // Fail, because an empty list would suggest that nothing is missing. Prefer a permission error to a
             // connection error.
             throw said.stream()
-                    .sorted(Comparator.comparing(each -> !each.refused()))
+                    .sorted(Comparator.comparing(each -> !each.rejected()))
                     .flatMap(each -> each.failure().stream())
                     .findFirst()
                     .orElseThrow();

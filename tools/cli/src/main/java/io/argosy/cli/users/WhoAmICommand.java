@@ -2,7 +2,7 @@ package io.argosy.cli.users;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.BrokerGroupFanOut;
-import io.argosy.admin.query.DescribeCaller;
+import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.proto.v1.DescribeCallerResponse;
 import picocli.CommandLine.Command;
@@ -16,7 +16,7 @@ final class WhoAmICommand extends ClusterClientCommand implements Runnable {
 
     @Override
     public void run() {
-        DescribeCaller.Result found = common.run(new DescribeCaller(), new BrokerGroupFanOut(common::note));
+        DescribeCurrentUser.Result found = common.run(new DescribeCurrentUser(), new BrokerGroupFanOut(common::note));
         ObjectNode body = found.json()
                 .set("rights", AclCommand.FIELDS.array(found.caller().getGrantsList()));
         common.show(found.kind(), body, () -> text(found.caller()));

@@ -9,7 +9,7 @@ import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.embedded.DevPorts;
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import io.argosy.server.config.HostPort;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -35,7 +35,7 @@ final class BootstrapTest {
     @TempDir
     private Path folder;
 
-    private final PortClaim claim = PortClaim.take(1);
+    private final PortBlockReservation claim = PortBlockReservation.take(1);
     private final DevPorts ports = claim.ports();
     private final SortedMap<Integer, ReplicaAddresses> addresses = ports.addresses();
     private final List<Broker> brokers = new ArrayList<>();

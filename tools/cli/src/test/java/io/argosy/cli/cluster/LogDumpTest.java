@@ -15,8 +15,8 @@ import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.DiskReplicaStore;
 import io.argosy.raft.storage.FileSystemDisk;
-import io.argosy.raft.storage.LocalStore;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import java.io.IOException;
@@ -122,7 +122,7 @@ final class LogDumpTest {
 
     private Path writeLog(Command command) throws IOException {
         RaftConfig.StorageConfig storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 1 << 30);
-        try (LocalStore store = LocalStore.open(new FileSystemDisk(), folder, storage, UUID::randomUUID)) {
+        try (DiskReplicaStore store = DiskReplicaStore.open(new FileSystemDisk(), folder, storage, UUID::randomUUID)) {
             Membership membership =
                     new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
             store.adopt("g1", membership);

@@ -20,7 +20,7 @@ import io.argosy.cli.TestClusters;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.embedded.DevPorts;
-import io.argosy.embedded.PortClaim;
+import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
@@ -60,7 +60,7 @@ final class RefusedChangesTest {
     private Path folder;
 
     private final Map<Integer, Broker> brokers = new HashMap<>();
-    private final PortClaim claim = PortClaim.take(1);
+    private final PortBlockReservation claim = PortBlockReservation.take(1);
     private final DevPorts ports = claim.ports();
     private HostPort fourthClient = ports.namesrvAt(0);
     private Path secret = Path.of("");

@@ -28,8 +28,9 @@ final class TablesTest {
     private static List<String> read(String how, long skipLines, byte[] file) throws IOException {
         InputLineReader lines =
                 InputLineReader.of(new ByteArrayInputStream(file), "test", InputLineReader.LINE_BYTES_MAX);
-        InputLineFormat format =
-                how.contains("=") ? CsvHeaderFormat.find(lines, CsvHeaderFormat.wanted(how)) : InputLineFormat.of(how);
+        LineToMessageParser format = how.contains("=")
+                ? CsvColumnMapping.find(lines, CsvColumnMapping.wanted(how))
+                : LineToMessageParser.of(how);
         BulkMessageSender.BodySource rows = format.begin(lines, skipLines);
         List<String> read = new ArrayList<>();
         for (Optional<Line> row = rows.next(); row.isPresent(); row = rows.next()) {
@@ -142,9 +143,9 @@ final class TablesTest {
                     .hasMessageContaining("--skip-lines 2");
         }
         for (String wrong : List.of("", "key=id", "body", "body=", "body=a,body=b", "body=a,price=b")) {
-            assertThatThrownBy(() -> CsvHeaderFormat.wanted(wrong)).as(wrong).hasMessageContaining("key=id,body=item");
+            assertThatThrownBy(() -> CsvColumnMapping.wanted(wrong)).as(wrong).hasMessageContaining("key=id,body=item");
         }
-        assertThat(CsvHeaderFormat.wanted("body=Price, net,tag=b").values()).containsExactly("b", "price, net");
+        assertThat(CsvColumnMapping.wanted("body=Price, net,tag=b").values()).containsExactly("b", "price, net");
     }
 
     @Test

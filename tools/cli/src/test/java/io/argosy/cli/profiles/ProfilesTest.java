@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.argosy.benchmarks.OptionDefaults;
+import io.argosy.benchmarks.ConnectionOptionDefaults;
 import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
 import io.argosy.cli.connection.CliEnvironment;
@@ -139,7 +139,7 @@ final class ProfilesTest {
         environment.put("ARGOSY_USER", "anna");
         CommandLine line = ArgosyMain.commandLineFor(new String[] {"bench"}, around());
 
-        assertThat(OptionDefaults.ofCommand(line.getCommandSpec()).of("endpoints"))
+        assertThat(ConnectionOptionDefaults.ofCommand(line.getCommandSpec()).of("endpoints"))
                 .contains("prod:1");
 
         assertThat(Run.of("profile", "list").err()).contains("no directory for profiles");

@@ -7,9 +7,9 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.admin.query.DeletedResource;
-import io.argosy.admin.query.TopicByBrokerGroup;
+import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.admin.TopicChange;
+import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.AlterTopicResponse;
 import io.argosy.proto.v1.TopicInfo;
@@ -67,8 +67,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 admin,
                 List.copyOf(requests.keySet()),
                 where -> admin.ask(where, stub -> stub.alterTopic(requests.get(where))));
-        TopicByBrokerGroup after = TopicByBrokerGroup.of(answers, AlterTopicResponse::getTopic);
-        if (TopicChange.isCopied(request)) {
+        TopicSettingsByBrokerGroup after = TopicSettingsByBrokerGroup.of(answers, AlterTopicResponse::getTopic);
+        if (TopicChangePlanner.isCopied(request)) {
             each.deferUnreachable(after.newest().getChangedMillis());
         }
         var responses = answers.stream().map(GroupResult::answer).toList();
@@ -95,15 +95,15 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 .toList();
     }
 
-    private TopicByBrokerGroup places(AdminClient admin, BrokerGroupFanOut each, List<Group> groups) {
+    private TopicSettingsByBrokerGroup places(AdminClient admin, BrokerGroupFanOut each, List<Group> groups) {
         List<GroupResult<TopicInfo>> places = each.query(
                 admin,
                 groups,
                 where -> admin.at(where).describeTopic(request.getName(), false).getTopic());
-        if (!TopicChange.isCopied(request)) {
+        if (!TopicChangePlanner.isCopied(request)) {
             each.requireAll("may have queues of topic " + request.getName() + ", so nothing was changed");
         }
-        return new TopicByBrokerGroup(places);
+        return new TopicSettingsByBrokerGroup(places);
     }
 
     /**
@@ -112,12 +112,12 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
      * @param more whether the queue count is added to the current count instead of replacing it
      */
     static Map<Group, AlterTopicRequest> requests(
-            TopicByBrokerGroup topic, AlterTopicRequest change, boolean more, long nowMillis) {
+            TopicSettingsByBrokerGroup topic, AlterTopicRequest change, boolean more, long nowMillis) {
         SortedMap<String, TopicInfo> places = new TreeMap<>();
         topic.parts().forEach(place -> places.put(place.group().name(), place.answer()));
         int queues = change.getQueueCount() + (more ? topic.queues() : 0);
-        TopicChange whole =
-                new TopicChange(change.toBuilder().setQueueCount(queues).build(), places);
+        TopicChangePlanner whole =
+                new TopicChangePlanner(change.toBuilder().setQueueCount(queues).build(), places);
         CommandFailure.rejectIf(whole.problem());
         Map<String, AlterTopicRequest> byName = whole.requests(nowMillis);
         Map<Group, AlterTopicRequest> requests = new LinkedHashMap<>();

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.query.ListResult;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.QueryResult;
-import io.argosy.admin.query.TopicByBrokerGroup;
+import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,7 +27,7 @@ public record ChangeResult(
         this(kind, json, summary, Optional.empty(), notes);
     }
 
-    static ChangeResult of(TopicByBrokerGroup topic, List<String> notes) {
+    static ChangeResult of(TopicSettingsByBrokerGroup topic, List<String> notes) {
         var table = new ListResult<>("Topic", topic.rows(), ListTopics.FIELDS);
         return new ChangeResult("Topic", topic.json(), "", Optional.of(table), notes);
     }

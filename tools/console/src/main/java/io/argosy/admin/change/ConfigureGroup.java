@@ -9,7 +9,7 @@ import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.query.GroupSettingsFormat;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.admin.SettingsChangeRequests;
+import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupResponse;
 import io.argosy.proto.v1.GroupSettingsInfo;
@@ -41,11 +41,11 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                 done.stream().map(part -> part.answer().getSettings()).toList();
         GroupSettingsInfo settings = results.get(0);
         CommandFailure.rejectIf(
-                SettingsChangeRequests.ignoredIfAllFail(request, results),
+                SettingsRequestBuilder.ignoredIfAllFail(request, results),
                 "some brokers are too old for --if-all-fail, so they applied only the other settings;"
                         + " upgrade those brokers");
         CommandFailure.rejectIf(
-                SettingsChangeRequests.ignoredAckTimeout(request, results),
+                SettingsRequestBuilder.ignoredAckTimeout(request, results),
                 "some brokers are too old for --ack-timeout, so they applied only the other settings;"
                         + " upgrade those brokers");
         each.deferUnreachable(settings.getOwn().getChangedMillis());

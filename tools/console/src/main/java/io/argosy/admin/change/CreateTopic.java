@@ -4,10 +4,10 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.query.TopicByBrokerGroup;
+import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.admin.BrokerGroups;
-import io.argosy.client.internal.admin.TopicChange;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
+import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.CreateTopicRequest;
@@ -53,7 +53,7 @@ public record CreateTopic(
         List<Integer> shares = TopicPlacementPolicy.shares(queues == null ? 0 : queues, places.size());
         List<GroupResult<CreateTopicResponse>> answers =
                 each.change(admin, places, where -> create(admin, where, shares.get(places.indexOf(where))));
-        TopicByBrokerGroup topic = TopicByBrokerGroup.of(answers, CreateTopicResponse::getTopic);
+        TopicSettingsByBrokerGroup topic = TopicSettingsByBrokerGroup.of(answers, CreateTopicResponse::getTopic);
         if (answers.stream().map(GroupResult::answer).allMatch(this::isThereAsWanted)) {
             if (queues != null && queues != topic.queues()) {
                 each.say("argosy: topic " + name + " already exists with " + topic.queues() + " queues, not " + queues);
@@ -67,7 +67,7 @@ public record CreateTopic(
                                 + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
                                 + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
                                 + ShellQuoting.quoteLast(name) + "'");
-                NewTopicRouting.awaitRoute(admin.access(), name, part);
+                NewTopicPlacer.awaitRoute(admin.access(), name, part);
             }
         }
         return ChangeResult.of(topic, List.of());
@@ -81,7 +81,7 @@ public record CreateTopic(
         List<Group> candidates = each.groups(admin);
         int count = groups != null ? groups : each.isSelective() ? candidates.size() : 1;
         boolean fifo = type == TopicType.TOPIC_TYPE_FIFO;
-        CommandFailure.rejectIf(fifo && count > 1, "a topic of type fifo " + TopicChange.FIFO_IN_ONE);
+        CommandFailure.rejectIf(fifo && count > 1, "a topic of type fifo " + TopicChangePlanner.FIFO_IN_ONE);
         CommandFailure.usageIf(
                 queues != null && queues < count,
                 "--queues must be " + count + " or more, because each broker group needs at least one queue");
@@ -96,7 +96,7 @@ public record CreateTopic(
         if (!hosts.isEmpty()) {
             return hosts;
         }
-        List<Group> takers = BrokerGroups.hostsFor(
+        List<Group> takers = BrokerGroupChooser.hostsFor(
                 name, found.stream().map(GroupResult::group).toList());
         if (fifo || takers.size() < count) {
             each.requireAll(

@@ -6,7 +6,7 @@ import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.client.ClusterDescription.Group;
-import io.argosy.client.internal.admin.SettingsChangeRequests;
+import io.argosy.client.internal.admin.SettingsRequestBuilder;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ConfigureGroupResponse;
 import java.util.LinkedHashMap;
@@ -55,7 +55,7 @@ public final class GroupSettingsByBrokerGroup {
     ConfigureGroupRequest request(Group where, ConfigureGroupRequest change, long nowMillis) {
         List<ConfigureGroupRequest> all =
                 settings.values().stream().flatMap(Optional::stream).toList();
-        return SettingsChangeRequests.ofGroup(change, at(where), all, nowMillis).toBuilder()
+        return SettingsRequestBuilder.ofGroup(change, at(where), all, nowMillis).toBuilder()
                 .setCreate(change.getCreate() || (at(where).isEmpty() && !all.isEmpty()))
                 .build();
     }

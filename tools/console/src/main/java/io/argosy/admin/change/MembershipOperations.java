@@ -1,8 +1,8 @@
 package io.argosy.admin.change;
 
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.BlockingDelays;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Sleeper;
 import io.argosy.admin.health.NoLeaderDiagnosis;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AddLearner;
@@ -156,7 +156,7 @@ public final class MembershipOperations {
                         saidNanos = now;
                     }
                 }
-                BlockingDelays.sleep(PAUSE);
+                Sleeper.sleep(PAUSE);
             }
         }
 

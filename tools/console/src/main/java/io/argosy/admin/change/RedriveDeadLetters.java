@@ -2,16 +2,16 @@ package io.argosy.admin.change;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.AdminClient;
-import io.argosy.admin.BlockingDelays;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
+import io.argosy.admin.Sleeper;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.internal.admin.BrokerGroupAdmin;
-import io.argosy.client.internal.admin.DeadLetterCursor;
+import io.argosy.client.internal.admin.RedriveOrderIterator;
 import io.argosy.proto.v1.DeadLetter;
 import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.ListDeadLettersResponse;
@@ -47,13 +47,13 @@ public record RedriveDeadLetters(
 
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
-        List<GroupResult<DeadLetterCursor>> parts = each.query(admin, each.groups(admin), at -> letters(admin, at));
+        List<GroupResult<RedriveOrderIterator>> parts = each.query(admin, each.groups(admin), at -> letters(admin, at));
         long count = 0;
         SortedSet<String> otherGroups = new TreeSet<>();
         long retried = 0;
         // Redrive one broker group at a time, because --rate limits the total rate.
-        for (GroupResult<DeadLetterCursor> part : parts) {
-            DeadLetterCursor letters = part.answer();
+        for (GroupResult<RedriveOrderIterator> part : parts) {
+            RedriveOrderIterator letters = part.answer();
             Set<String> topics = new HashSet<>();
             for (List<DeadLetter> next = letters.next(); !next.isEmpty(); next = letters.next()) {
                 for (DeadLetter letter : next) {
@@ -113,9 +113,9 @@ public record RedriveDeadLetters(
         }
     }
 
-    private DeadLetterCursor letters(AdminClient admin, Group at) {
-        DeadLetterCursor letters =
-                new DeadLetterCursor((queueId, from) -> page(admin, at, queueId, from), DeadLetterCursor.IN_ORDER_MAX);
+    private RedriveOrderIterator letters(AdminClient admin, Group at) {
+        RedriveOrderIterator letters = new RedriveOrderIterator(
+                (queueId, from) -> page(admin, at, queueId, from), RedriveOrderIterator.IN_ORDER_MAX);
         if (letters.isUnknown()) {
             admin.at(at).describeGroup(group); // Fails if the consumer group does not exist.
         }
@@ -151,7 +151,7 @@ public record RedriveDeadLetters(
                 .build();
         return admin.at(at).redrive(template, onlyThisGroup, letters, batchSize, sent -> {
             if (rate != null) {
-                BlockingDelays.pace(startNanos, sent, rate);
+                Sleeper.pace(startNanos, sent, rate);
             }
         });
     }

@@ -5,7 +5,7 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
-import io.argosy.admin.EndpointProbe;
+import io.argosy.admin.ConnectionFailureProbe;
 import io.argosy.admin.MissingTopicErrors;
 import io.argosy.admin.RetryingClusterClient;
 import io.argosy.admin.TopicBrowser;
@@ -102,7 +102,7 @@ public record SendMessage(Message message, Compression compression) implements C
             return CommandFailure.rejected(failure.getMessage());
         }
         return busy || failure instanceof ArgosyException.UnknownOutcome
-                ? CommandFailure.failed(failure.getMessage() + EndpointProbe.LEADERLESS)
+                ? CommandFailure.failed(failure.getMessage() + ConnectionFailureProbe.LEADERLESS)
                 : failure;
     }
 }

@@ -78,11 +78,11 @@ public record UndoDeletion(
         }
         List<GroupResult<CurrentNameHolder>> others = withTheName(admin, each, groups, name);
         each.requireAll("so nothing was restored");
-        List<GroupResult<CurrentNameHolder>> forGood =
+        List<GroupResult<CurrentNameHolder>> permanently =
                 others.stream().filter(other -> !other.answer().restorable()).toList();
         CommandFailure.rejectIf(
-                !forGood.isEmpty(),
-                "the name is taken in " + BrokerGroupFanOut.names(forGood) + ", so nothing was restored: "
+                !permanently.isEmpty(),
+                "the name is taken in " + BrokerGroupFanOut.names(permanently) + ", so nothing was restored: "
                         + notRestorable(name)
                         + ". Run 'argosy raft features' to see why the feature level has not risen, or use --as NAME"
                         + " to restore under another name");

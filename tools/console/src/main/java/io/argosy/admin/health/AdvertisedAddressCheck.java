@@ -1,6 +1,6 @@
 package io.argosy.admin.health;
 
-import io.argosy.admin.EndpointProbe;
+import io.argosy.admin.ConnectionFailureProbe;
 import io.argosy.admin.ParallelRequests;
 import io.argosy.admin.format.JsonDocuments;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class AdvertisedAddressCheck {
 
     private static Optional<HealthIssue> issue(ObservedReplica each) {
         String address = each.replica().clientAddress();
-        return EndpointProbe.problem(address)
+        return ConnectionFailureProbe.problem(address)
                 .map(why -> new HealthIssue(
                         HealthIssueKind.ADDRESS_UNREACHABLE,
                         each.name(),

@@ -35,32 +35,32 @@ public record ClusterHealth(List<HealthIssue> troubles) {
     }
 
     public static ClusterHealth of(ClusterDescription cluster, List<ObservedReplica> seen) {
-        List<HealthIssue> troubles = new ArrayList<>();
+        List<HealthIssue> issues = new ArrayList<>();
         if (cluster.groups().isEmpty()) {
-            troubles.add(new HealthIssue(
+            issues.add(new HealthIssue(
                     HealthIssueKind.NO_BROKER, "", MissingTopicErrors.NO_GROUP + MissingTopicErrors.NEXT_STEP));
         }
-        cluster.groups().forEach(group -> troubles.addAll(of(group, seen)));
+        cluster.groups().forEach(group -> issues.addAll(of(group, seen)));
         seen.stream()
                 .flatMap(each -> each.own().stream())
                 .flatMap(own -> own.getCopiesList().stream())
                 .distinct()
-                .forEach(copy -> troubles.add(new HealthIssue(HealthIssueKind.NAME_TAKEN, "", copy)));
-        for (Refused refused : cluster.refused()) {
-            String name = refused.groupName() + "/" + refused.replicaId();
-            String what = "rejected: " + name + " at " + refused.clientAddress() + ": " + refused.reason();
-            troubles.add(new HealthIssue(HealthIssueKind.NAME_TAKEN, name, what));
+                .forEach(copy -> issues.add(new HealthIssue(HealthIssueKind.NAME_TAKEN, "", copy)));
+        for (Refused rejected : cluster.refused()) {
+            String name = rejected.groupName() + "/" + rejected.replicaId();
+            String what = "rejected: " + name + " at " + rejected.clientAddress() + ": " + rejected.reason();
+            issues.add(new HealthIssue(HealthIssueKind.NAME_TAKEN, name, what));
         }
         ClusterSecretCheck secrets = new ClusterSecretCheck(seen);
         TlsHealthCheck encryption = new TlsHealthCheck(seen);
-        add(troubles, HealthIssueKind.SECRETS_DIFFER, secrets.problems());
-        add(troubles, HealthIssueKind.NAME_SERVER_MISSING, nameServers(seen));
-        add(troubles, HealthIssueKind.CERTIFICATE_ENDS, encryption.certificates());
-        add(troubles, HealthIssueKind.UNPROTECTED, rights(seen));
-        add(troubles, HealthIssueKind.UNPROTECTED, encryption.plaintext());
-        add(troubles, HealthIssueKind.UNPROTECTED, secrets.notes());
-        cluster.groups().forEach(group -> add(troubles, HealthIssueKind.UNPROTECTED, fewReplicas(group, seen)));
-        return new ClusterHealth(troubles);
+        add(issues, HealthIssueKind.SECRETS_DIFFER, secrets.problems());
+        add(issues, HealthIssueKind.NAME_SERVER_MISSING, nameServers(seen));
+        add(issues, HealthIssueKind.CERTIFICATE_ENDS, encryption.certificates());
+        add(issues, HealthIssueKind.UNPROTECTED, rights(seen));
+        add(issues, HealthIssueKind.UNPROTECTED, encryption.plaintext());
+        add(issues, HealthIssueKind.UNPROTECTED, secrets.notes());
+        cluster.groups().forEach(group -> add(issues, HealthIssueKind.UNPROTECTED, fewReplicas(group, seen)));
+        return new ClusterHealth(issues);
     }
 
     private static List<String> fewReplicas(Group group, List<ObservedReplica> seen) {
@@ -82,8 +82,8 @@ public record ClusterHealth(List<HealthIssue> troubles) {
      *
      * @param lines the descriptions, each of which names the affected servers
      */
-    private static void add(List<HealthIssue> troubles, HealthIssueKind kind, List<String> lines) {
-        lines.forEach(line -> troubles.add(new HealthIssue(kind, "", line)));
+    private static void add(List<HealthIssue> issues, HealthIssueKind kind, List<String> lines) {
+        lines.forEach(line -> issues.add(new HealthIssue(kind, "", line)));
     }
 
     public ClusterHealth and(List<HealthIssue> others) {
@@ -95,7 +95,7 @@ public record ClusterHealth(List<HealthIssue> troubles) {
     /** Returns the issues that make {@code cluster status} exit with code 5. */
     public List<String> problems() {
         return troubles.stream()
-                .filter(trouble -> trouble.kind().failsStatus())
+                .filter(issue -> issue.kind().failsStatus())
                 .map(HealthIssue::line)
                 .toList();
     }
@@ -104,7 +104,7 @@ public record ClusterHealth(List<HealthIssue> troubles) {
     public List<String> notes() {
         List<HealthIssue> shown = HealthIssue.shown(troubles);
         List<String> notes = shown.stream()
-                .filter(trouble -> !trouble.kind().failsStatus())
+                .filter(issue -> !issue.kind().failsStatus())
                 .map(HealthIssue::line)
                 .collect(Collectors.toCollection(ArrayList::new));
         if (shown.size() < troubles.size()) {
@@ -126,15 +126,15 @@ public record ClusterHealth(List<HealthIssue> troubles) {
                             + ". Error from " + replicas.get(0).name() + ": "
                             + replicas.get(0).problem()));
         }
-        List<HealthIssue> troubles = new ArrayList<>();
+        List<HealthIssue> issues = new ArrayList<>();
         leaderless(group, seen)
-                .ifPresent(line -> troubles.add(new HealthIssue(HealthIssueKind.NO_LEADER, group.name(), line)));
+                .ifPresent(line -> issues.add(new HealthIssue(HealthIssueKind.NO_LEADER, group.name(), line)));
         for (ObservedReplica each : replicas) {
-            absence(each, seen).ifPresent(troubles::add);
-            each.own().ifPresent(own -> troubles.addAll(of(each, own, seen)));
+            absence(each, seen).ifPresent(issues::add);
+            each.own().ifPresent(own -> issues.addAll(of(each, own, seen)));
         }
         List<DescribeReplicaResponse> answers = ObservedReplica.answers(group, seen);
-        troubles.addAll(UnreadRetentionIssues.of(answers));
+        issues.addAll(UnreadRetentionIssues.of(answers));
         int changes = answers.stream()
                 .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
                 .max()
@@ -142,9 +142,9 @@ public record ClusterHealth(List<HealthIssue> troubles) {
         if (changes > AlertThreshold.LEADER_CHANGES.value()) {
             String what = "broker group " + group.name() + " had " + changes
                     + " leader changes in 10 minutes: check for packet loss between the replicas and for slow disks";
-            troubles.add(new HealthIssue(HealthIssueKind.LEADER_CHANGES, group.name(), what));
+            issues.add(new HealthIssue(HealthIssueKind.LEADER_CHANGES, group.name(), what));
         }
-        return troubles;
+        return issues;
     }
 
     private static List<String> rights(List<ObservedReplica> seen) {
@@ -251,24 +251,23 @@ public record ClusterHealth(List<HealthIssue> troubles) {
                             + " cannot be reused. Start a replica with a new ID N, then run 'argosy raft replace --replica "
                             + each.replica().replicaId() + " --with N --peer HOST:PORT'"));
         }
-        List<HealthIssue> troubles = new ArrayList<>(new ReplicaOverloadCheck(each, own).issues(seen));
+        List<HealthIssue> issues = new ArrayList<>(new ReplicaOverloadCheck(each, own).issues(seen));
         if (!own.getKeptOut().isEmpty()) {
-            troubles.add(
+            issues.add(
                     each.issue(HealthIssueKind.NAME_TAKEN, " is rejected by the other replicas: " + own.getKeptOut()));
         }
         if (own.getDiskState().equals("FULL")) {
-            troubles.add(each.issue(
+            issues.add(each.issue(
                     HealthIssueKind.NO_ROOM,
                     " rejects new messages for all topics: " + whyFull(own)
                             + " It recovers automatically once there is free space"));
         }
-        wrongClock(own).ifPresent(text -> troubles.add(each.issue(HealthIssueKind.CLOCK_WRONG, ": " + text)));
+        wrongClock(own).ifPresent(text -> issues.add(each.issue(HealthIssueKind.CLOCK_WRONG, ": " + text)));
         if (own.getDamageCount() > 0) {
-            troubles.add(each.issue(HealthIssueKind.DAMAGE, " " + damage(own)));
+            issues.add(each.issue(HealthIssueKind.DAMAGE, " " + damage(own)));
         }
-        catchingUp(each, own, seen)
-                .ifPresent(text -> troubles.add(each.issue(HealthIssueKind.REPLICA_CATCHES_UP, text)));
-        return troubles;
+        catchingUp(each, own, seen).ifPresent(text -> issues.add(each.issue(HealthIssueKind.REPLICA_CATCHES_UP, text)));
+        return issues;
     }
 
     private static Optional<String> catchingUp(

@@ -101,7 +101,7 @@ public enum ConsumerGroupHealth {
         }
         if (seen.conflicts().stream()
                 .flatMap(conflict -> ConsumerConflictIssues.of("", conflict).stream())
-                .anyMatch(trouble -> trouble.kind().level() == HealthIssueKind.Severity.WRONG)) {
+                .anyMatch(issue -> issue.kind().level() == HealthIssueKind.Severity.WRONG)) {
             return CONFLICT;
         }
         if (!seen.failing().isEmpty()) {

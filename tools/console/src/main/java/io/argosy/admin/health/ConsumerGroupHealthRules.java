@@ -70,7 +70,7 @@ public final class ConsumerGroupHealthRules {
         ConsumerGroupHealthRules rules = new ConsumerGroupHealthRules(facts);
         List<HealthIssue> all = rules.all();
         ofCluster.stream()
-                .filter(trouble -> trouble.figures().path("group").asText().equals(facts.name()))
+                .filter(issue -> issue.figures().path("group").asText().equals(facts.name()))
                 .forEach(all::add);
         var own = letters.stream().filter(each -> each.group().equals(facts.name()));
         all.addAll(of(List.of(), own.toList()));
@@ -80,37 +80,37 @@ public final class ConsumerGroupHealthRules {
     }
 
     private List<HealthIssue> all() {
-        List<HealthIssue> troubles = new ArrayList<>();
-        ofState().ifPresent(troubles::add);
-        seen.allFail().forEach((topic, waits) -> troubles.add(allFail(topic, waits)));
+        List<HealthIssue> issues = new ArrayList<>();
+        ofState().ifPresent(issues::add);
+        seen.allFail().forEach((topic, waits) -> issues.add(allFail(topic, waits)));
         // Older brokers report rejected filters only in the description.
         Stream.concat(seen.refusedFilters().stream(), described(DescribeGroupResponse::getRefusedFiltersList))
-                .map(this::refused)
+                .map(this::rejected)
                 .distinct()
-                .forEach(troubles::add);
+                .forEach(issues::add);
         seen.conflicts()
                 .forEach(conflict ->
-                        ConsumerConflictIssues.of(facts.name(), conflict).ifPresent(troubles::add));
+                        ConsumerConflictIssues.of(facts.name(), conflict).ifPresent(issues::add));
         retrying(DescribeGroupResponse::getFailuresList, GroupFailure::getTopic)
                 .limit(FAILING_MAX)
-                .forEach(counted -> troubles.add(failure(counted)));
+                .forEach(counted -> issues.add(failure(counted)));
         retrying(DescribeGroupResponse::getFailingList, FailingMessage::getTopic)
                 .limit(FAILING_MAX)
-                .forEach(message -> troubles.add(failing(message)));
+                .forEach(message -> issues.add(failing(message)));
         if (facts.described().stream().allMatch(group -> group.getFailuresCount() + group.getFailingCount() == 0)) {
-            seen.failing().forEach((topic, messages) -> troubles.add(failing(topic, messages)));
+            seen.failing().forEach((topic, messages) -> issues.add(failing(topic, messages)));
         }
         described(DescribeGroupResponse::getAbsentFiltersList)
                 .filter(filter -> filter.getMessages() > 0 || filter.getMore())
-                .forEach(filter -> troubles.add(absent(filter)));
+                .forEach(filter -> issues.add(absent(filter)));
         if (facts.described().isEmpty()) {
-            seen.withoutFilter().forEach((topic, messages) -> troubles.add(absent(topic, messages)));
+            seen.withoutFilter().forEach((topic, messages) -> issues.add(absent(topic, messages)));
         }
-        seen.leftTopics().forEach((topic, unread) -> troubles.add(leftTopic(topic, unread)));
+        seen.leftTopics().forEach((topic, unread) -> issues.add(leftTopic(topic, unread)));
         // List a pause first, because it explains the other issues.
-        troubles.sort(Comparator.comparing((HealthIssue trouble) -> trouble.kind() != HealthIssueKind.PAUSED)
+        issues.sort(Comparator.comparing((HealthIssue issue) -> issue.kind() != HealthIssueKind.PAUSED)
                 .thenComparing(HealthIssue::kind));
-        return troubles;
+        return issues;
     }
 
     private <T> Stream<T> described(Function<DescribeGroupResponse, List<T>> list) {
@@ -306,7 +306,7 @@ public final class ConsumerGroupHealthRules {
                 figures().put("topic", topic).put("messages", unread.lag()));
     }
 
-    private HealthIssue refused(RefusedFilter filter) {
+    private HealthIssue rejected(RefusedFilter filter) {
         return issue(
                 HealthIssueKind.REFUSED_FILTER,
                 "Client " + filter.getClientId() + " receives no messages from " + filter.getTopic()

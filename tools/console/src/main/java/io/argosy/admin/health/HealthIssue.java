@@ -32,17 +32,17 @@ public record HealthIssue(HealthIssueKind kind, String thing, String what, Strin
     }
 
     /** Sorts issues by severity. Issues of the same kind keep their order. */
-    public static List<HealthIssue> worstFirst(Collection<HealthIssue> troubles) {
-        return troubles.stream().sorted(Comparator.comparing(HealthIssue::kind)).toList();
+    public static List<HealthIssue> worstFirst(Collection<HealthIssue> issues) {
+        return issues.stream().sorted(Comparator.comparing(HealthIssue::kind)).toList();
     }
 
     /** Returns the issues with only the first few consumer group issues of each kind. */
-    public static List<HealthIssue> shown(List<HealthIssue> troubles) {
+    public static List<HealthIssue> shown(List<HealthIssue> issues) {
         Map<HealthIssueKind, Integer> counts = new EnumMap<>(HealthIssueKind.class);
         List<HealthIssue> shown = new ArrayList<>();
-        for (HealthIssue trouble : troubles) {
-            if (!trouble.kind.page().isOfGroups() || counts.merge(trouble.kind, 1, Integer::sum) <= SHOWN_MAX) {
-                shown.add(trouble);
+        for (HealthIssue issue : issues) {
+            if (!issue.kind.page().isOfGroups() || counts.merge(issue.kind, 1, Integer::sum) <= SHOWN_MAX) {
+                shown.add(issue);
             }
         }
         return shown;

@@ -90,7 +90,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
         return new HealthIssue(kind, name(), "replica " + name() + rest);
     }
 
-    public boolean isDamaged() {
+    public boolean isCorrupt() {
         return own.filter(o -> o.getDamageCount() > 0).isPresent();
     }
 

@@ -15,28 +15,28 @@ record ReplicaOverloadCheck(ObservedReplica each, DescribeReplicaResponse own) {
     private static final String HELD = "argosy_working_memory_bytes";
 
     List<HealthIssue> issues(List<ObservedReplica> seen) {
-        List<HealthIssue> troubles = new ArrayList<>();
+        List<HealthIssue> issues = new ArrayList<>();
         if (own.getDiskState().equals("SLOW")) {
-            troubles.add(each.issue(HealthIssueKind.DISK_SLOW, " has an unresponsive disk: check its machine"));
+            issues.add(each.issue(HealthIssueKind.DISK_SLOW, " has an unresponsive disk: check its machine"));
         }
         if (!own.getDiskState().equals("FULL")
                 && own.getDiskFreeBytes() < AlertThreshold.DISK_FREE_SHARE.value() * own.getDiskBytes()) {
             long percent = 100 * own.getDiskFreeBytes() / own.getDiskBytes();
-            troubles.add(each.issue(
+            issues.add(each.issue(
                             HealthIssueKind.DISK_NEARLY_FULL,
                             " has " + percent
                                     + " % of its disk left: free up disk space, or set a smaller raft.maxBytes")
                     .with("percent", (double) percent));
         }
         if (isFull("argosy_client_connections", AlertThreshold.CONNECTIONS_SHARE)) {
-            troubles.add(each.issue(
+            issues.add(each.issue(
                     HealthIssueKind.CONNECTIONS_FULL,
                     " is close to its connection limit: check for clients that reconnect repeatedly, or raise the limit"
                             + " of open files"));
         }
         if (isFull("argosy_client_request_bytes", AlertThreshold.REQUEST_MEMORY_SHARE)
                 || isFull("argosy_client_answer_bytes", AlertThreshold.ANSWER_MEMORY_SHARE)) {
-            troubles.add(each.issue(
+            issues.add(each.issue(
                     HealthIssueKind.CLIENT_MEMORY_FULL,
                     " has no memory left for requests or responses, so requests are waiting. Increase its"
                             + " heap, or look for clients that read slowly or send faster than the disks can write"));
@@ -45,7 +45,7 @@ record ReplicaOverloadCheck(ObservedReplica each, DescribeReplicaResponse own) {
         if (isFull(HELD, AlertThreshold.HELD_MEMORY_SHARE)
                 || values(own, HELD)
                         .anyMatch(bytes -> bytes > AlertThreshold.HELD_MEMORY_USE_SHARE.value() * heldMax)) {
-            troubles.add(each.issue(
+            issues.add(each.issue(
                     HealthIssueKind.HELD_MEMORY_FULL,
                     " has no memory left to track in-flight messages, so consumers receive fewer messages: start more"
                             + " consumers, or increase its heap"));
@@ -53,7 +53,7 @@ record ReplicaOverloadCheck(ObservedReplica each, DescribeReplicaResponse own) {
         double lag = lagSeconds(seen);
         if (lag > AlertThreshold.REPLICA_LAG_SECONDS.value()
                 && each.silence(seen).isEmpty()) {
-            troubles.add(each.issue(
+            issues.add(each.issue(
                             HealthIssueKind.REPLICA_LAGS,
                             " has not replicated what its leader wrote in the last " + TextFormatting.span(lag)
                                     + ". Check its disk and network. Do not restart another replica until this replica catches up")
@@ -61,7 +61,7 @@ record ReplicaOverloadCheck(ObservedReplica each, DescribeReplicaResponse own) {
         }
         double overdue = values(own, "argosy_waiting_overdue_seconds").sum();
         if (overdue > AlertThreshold.OVERDUE_SECONDS.value()) {
-            troubles.add(new HealthIssue(
+            issues.add(new HealthIssue(
                             HealthIssueKind.DELAYED_LATE,
                             each.group().name(),
                             "delayed messages in broker group " + each.group().name() + " are "
@@ -69,7 +69,7 @@ record ReplicaOverloadCheck(ObservedReplica each, DescribeReplicaResponse own) {
                                     + " overdue. Either the broker group cannot write to its log, or too many messages are due at once")
                     .with("seconds", overdue));
         }
-        return troubles;
+        return issues;
     }
 
     /** Returns the replica's replication lag, as measured by its leader. */

@@ -23,11 +23,11 @@ public final class UnreadRetentionIssues {
      * @param answers the statuses of the replicas of one broker group
      */
     public static List<HealthIssue> of(List<DescribeReplicaResponse> answers) {
-        List<HealthIssue> troubles = new ArrayList<>();
+        List<HealthIssue> issues = new ArrayList<>();
         Map<String, DeletedUnread> most = new TreeMap<>();
         for (DescribeReplicaResponse own : answers) {
             own.getFullTopicsList()
-                    .forEach(full -> troubles.add(full(full, own.getDiskState().equals("FULL"))));
+                    .forEach(full -> issues.add(full(full, own.getDiskState().equals("FULL"))));
             // Each replica counts since its own start, so the largest count is the most complete.
             own.getDeletedUnreadList()
                     .forEach(each -> most.merge(
@@ -35,8 +35,8 @@ public final class UnreadRetentionIssues {
                             each,
                             (one, other) -> one.getMessages() >= other.getMessages() ? one : other));
         }
-        most.values().forEach(each -> troubles.add(lost(each)));
-        return troubles;
+        most.values().forEach(each -> issues.add(lost(each)));
+        return issues;
     }
 
     private static HealthIssue full(FullTopic full, boolean stopsAll) {

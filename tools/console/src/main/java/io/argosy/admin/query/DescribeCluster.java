@@ -66,8 +66,8 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
                         .set("replicas", REPLICAS.array(replicas.toList()));
             }
             health.notes().forEach(body.putArray("notes")::add);
-            ArrayNode troubles = body.putArray("troubles");
-            health.troubles().forEach(trouble -> troubles.add(trouble.json()));
+            ArrayNode issues = body.putArray("troubles");
+            health.troubles().forEach(issue -> issues.add(issue.json()));
             if (!lacks.isEmpty()) {
                 body.put("lacks", lacks);
             }
@@ -95,7 +95,7 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
                     lacks = e.getMessage();
                     each.say("only replica names and leaders are shown: " + lacks);
                 }
-                waiting = BacklogHealthCheck.troubles(admin, seen, withGroups);
+                waiting = StoredDataHealthCheck.issues(admin, seen, withGroups);
             }
         } else {
             each.say("only replica names and leaders are shown. To also see Raft terms, lag, disks, consumer"
@@ -118,20 +118,20 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
     /** Queries all replicas. Fails if none returns a status and at least one rejects the credentials. */
     private static List<ObservedReplica> ask(AdminClient admin, List<Group> groups) {
         List<ObservedReplica> seen = new ArrayList<>();
-        List<CommandFailure> refusals = new ArrayList<>();
+        List<CommandFailure> rejections = new ArrayList<>();
         var answers = admin.inParallel(groups, admin::describeEach);
         for (int i = 0; i < groups.size(); i++) {
             Group group = groups.get(i);
             for (ReplicaResult<DescribeReplicaResponse> said : answers.get(i).get()) {
-                said.failure().filter(why -> said.refused()).ifPresent(refusals::add);
-                String problem = said.refused() && admin.hasSecret()
+                said.failure().filter(why -> said.rejected()).ifPresent(rejections::add);
+                String problem = said.rejected() && admin.hasSecret()
                         ? ClusterSecretCheck.DIFFERS + ", so it cannot join the cluster" + ClusterSecretCheck.CORRECT
                         : said.failure().map(CommandFailure::getMessage).orElse("");
                 seen.add(new ObservedReplica(group, said.replica(), said.answer(), problem));
             }
         }
-        if (!refusals.isEmpty() && seen.stream().allMatch(each -> each.own().isEmpty())) {
-            throw refusals.get(0);
+        if (!rejections.isEmpty() && seen.stream().allMatch(each -> each.own().isEmpty())) {
+            throw rejections.get(0);
         }
         return seen;
     }
@@ -159,7 +159,7 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
         }
 
         String role() {
-            return each.role(all) + (each.group().leaving() ? ", leaving" : "") + (each.isDamaged() ? " DAMAGED" : "");
+            return each.role(all) + (each.group().leaving() ? ", leaving" : "") + (each.isCorrupt() ? " DAMAGED" : "");
         }
 
         String disk() {

@@ -27,7 +27,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .json("brokerGroup", Queue::brokerGroup)
             .column("BROKER GROUP", queue -> queue.oneOfMany ? queue.brokerGroup : "", ColumnLayout.SPARSE);
 
-    public record Result(TopicByBrokerGroup topic, List<Queue> queues) implements QueryResult {
+    public record Result(TopicSettingsByBrokerGroup topic, List<Queue> queues) implements QueryResult {
         @Override
         public String kind() {
             return "TopicDescription";
@@ -43,7 +43,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
     public Result run(AdminClient admin, BrokerGroupFanOut each) {
         var parts = each.ask(admin, each.groups(admin), where -> admin.at(where).describeTopic(name, false));
         return new Result(
-                TopicByBrokerGroup.of(parts, DescribeTopicResponse::getTopic),
+                TopicSettingsByBrokerGroup.of(parts, DescribeTopicResponse::getTopic),
                 BrokerGroupFanOut.rows(
                         parts,
                         DescribeTopicResponse::getQueuesList,

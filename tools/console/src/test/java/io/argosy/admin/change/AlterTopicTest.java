@@ -3,7 +3,7 @@ package io.argosy.admin.change;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
-import io.argosy.admin.query.TopicByBrokerGroup;
+import io.argosy.admin.query.TopicSettingsByBrokerGroup;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
@@ -25,7 +25,8 @@ class AlterTopicTest {
 
     @Test
     void aBrokerGroupThatMissedAChangeGetsItWithTheNextOne() {
-        TopicByBrokerGroup topic = new TopicByBrokerGroup(List.of(place("newest", 8, 1, 50), place("old", 2, 9, 40)));
+        TopicSettingsByBrokerGroup topic =
+                new TopicSettingsByBrokerGroup(List.of(place("newest", 8, 1, 50), place("old", 2, 9, 40)));
         AlterTopicRequest change = AlterTopicRequest.newBuilder()
                 .setWhenFull(WhenFull.WHEN_FULL_REFUSE)
                 .setQueueCount(12)

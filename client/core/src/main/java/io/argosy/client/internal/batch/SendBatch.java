@@ -10,10 +10,10 @@ import io.argosy.client.internal.send.InFlightLimiter;
 import io.argosy.client.internal.send.MessageId;
 import io.argosy.client.internal.send.PendingMessageTicket;
 import io.argosy.client.internal.send.PendingSend;
-import io.argosy.client.internal.send.ProducerCallbacks;
+import io.argosy.client.internal.send.SenderToProducerCallbacks;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +29,7 @@ final class SendBatch extends PendingSend {
     private static final @Nullable SendListener[] NO_LISTENERS = new SendListener[0];
 
     /** The backlog of the target queue, which changes if the batch is rerouted. */
-    QueueBacklog backlog;
+    QueueSendBacklog backlog;
 
     /** This batch's node in its sender's list of unfinished batches. */
     final IntrusiveList.Link<SendBatch> link = new IntrusiveList.Link<>(this);
@@ -59,7 +59,7 @@ final class SendBatch extends PendingSend {
     private int idCounter;
     private int sizeBytes;
 
-    SendBatch(QueueBacklog backlog, byte[] bodies, long nowNanos, long deadlineNanos, FlushTracker flushing) {
+    SendBatch(QueueSendBacklog backlog, byte[] bodies, long nowNanos, long deadlineNanos, FlushTracker flushing) {
         super(deadlineNanos, flushing);
         this.backlog = backlog;
         this.createdNanos = nowNanos;
@@ -100,7 +100,7 @@ final class SendBatch extends PendingSend {
     void identify(long byProducer, long nowMillis, int counter) {
         producer = byProducer;
         bornMillis = nowMillis;
-        idSeconds = MessageIds.seconds(nowMillis);
+        idSeconds = MessageIdFormatter.seconds(nowMillis);
         idCounter = counter;
         sizeBytes = messages.sizeBytes();
     }
@@ -121,7 +121,7 @@ final class SendBatch extends PendingSend {
      * @param baseOffset the offset of the first message, or -1 if unknown. For delayed and transactional messages, this
      *     is the number (ticket) that the broker assigned instead of an offset.
      */
-    void succeed(ProducerCallbacks owner, long baseOffset, int topicId) {
+    void succeed(SenderToProducerCallbacks owner, long baseOffset, int topicId) {
         for (int i = 0; i < listeners.length; i++) {
             SendListener listener = listeners[i];
             if (listener != null) {
@@ -138,7 +138,7 @@ final class SendBatch extends PendingSend {
     }
 
     @Override
-    protected void failed(ProducerCallbacks owner, ArgosyException failure) {
+    protected void failed(SenderToProducerCallbacks owner, ArgosyException failure) {
         ArgosyException told = reportedFailure(owner, failure);
         for (SendListener listener : listeners) {
             if (listener != null) {

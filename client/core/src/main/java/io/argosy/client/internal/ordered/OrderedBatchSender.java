@@ -10,11 +10,11 @@ import io.argosy.client.internal.RouteQueue;
 import io.argosy.client.internal.send.MessageId;
 import io.argosy.client.internal.send.SenderContext;
 import io.argosy.proto.v2.Code;
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
 import io.argosy.wire.batch.MessageGroupPartitioner;
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import io.argosy.wire.bulk.InboundProduceRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -48,7 +48,7 @@ final class OrderedBatchSender implements AutoCloseable {
     }
 
     private final ClusterLink link;
-    private final BodyCodec codec;
+    private final BodyCompressionCodec codec;
     private final ProduceStreams streams;
     private final long producer;
 
@@ -116,7 +116,7 @@ final class OrderedBatchSender implements AutoCloseable {
                         producer,
                         sequence.incrementAndGet(),
                         nowMillis,
-                        MessageIds.seconds(nowMillis),
+                        MessageIdFormatter.seconds(nowMillis),
                         idCounter.getAndAdd(messages.size()));
                 batches.put(queueId, new Batch(this, labels, messages));
             });

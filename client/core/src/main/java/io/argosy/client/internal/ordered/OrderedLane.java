@@ -10,7 +10,7 @@ import java.util.List;
  */
 final class OrderedLane extends SendLane<OrderedMessage> {
 
-    final TopicLanes topic;
+    final TopicLaneSelector topic;
     final String brokerGroup;
     /** The index of this object among the topic's parallel send pipelines (lanes) to the same broker group. */
     final int number;
@@ -40,7 +40,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     /** The highest {@link OrderedMessage#sequence} that this lane has sent. */
     long sentSequenceMax;
 
-    OrderedLane(TopicLanes topic, String brokerGroup, int number) {
+    OrderedLane(TopicLaneSelector topic, String brokerGroup, int number) {
         this.number = number;
         this.topic = topic;
         this.brokerGroup = brokerGroup;

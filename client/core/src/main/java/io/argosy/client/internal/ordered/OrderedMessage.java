@@ -9,7 +9,7 @@ import io.argosy.client.internal.send.FlushTracker;
 import io.argosy.client.internal.send.GrpcMessageEncoder;
 import io.argosy.client.internal.send.MessageId;
 import io.argosy.client.internal.send.PendingSend;
-import io.argosy.client.internal.send.ProducerCallbacks;
+import io.argosy.client.internal.send.SenderToProducerCallbacks;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.wire.batch.BytesHash;
 import java.time.Instant;
@@ -118,13 +118,18 @@ final class OrderedMessage extends PendingSend {
         }
     }
 
-    void stored(ProducerCallbacks owner, SendResultEntry entry) {
+    void stored(SenderToProducerCallbacks owner, SendResultEntry entry) {
         boolean waits = single.half || !entry.getRecallHandle().isEmpty();
         String transactionId = single.half ? entry.getTransactionId() : "";
         stored(owner, single.id, waits ? -1 : entry.getOffset(), entry.getRecallHandle(), transactionId);
     }
 
-    void stored(ProducerCallbacks owner, MessageId id, long queueOffset, String recallHandle, String transactionId) {
+    void stored(
+            SenderToProducerCallbacks owner,
+            MessageId id,
+            long queueOffset,
+            String recallHandle,
+            String transactionId) {
         SendListener waiting = listener;
         if (waiting != null) {
             SendReceipt receipt = owner.receipt(id, single.queue, queueOffset, recallHandle, transactionId);
@@ -133,7 +138,7 @@ final class OrderedMessage extends PendingSend {
     }
 
     @Override
-    protected void failed(ProducerCallbacks owner, ArgosyException failure) {
+    protected void failed(SenderToProducerCallbacks owner, ArgosyException failure) {
         SendListener waiting = listener;
         if (waiting == null) {
             return;

@@ -6,10 +6,10 @@ import io.argosy.client.Message;
 import io.argosy.client.QueueRef;
 import io.argosy.client.SendListener;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.RequestTarget;
 import io.argosy.client.internal.ResponseCallback;
-import io.argosy.client.internal.StatusCodes;
+import io.argosy.client.internal.StatusCodeClassifier;
 import io.argosy.client.internal.TopicRoute;
 import io.argosy.client.internal.send.InFlightLimiter;
 import io.argosy.client.internal.send.LaneSender;
@@ -76,10 +76,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      */
     private static final long FORMER_LANE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private final ClientIdentity identity;
+    private final RequestHeaderSigner identity;
     private final MessageIdGenerator ids;
     private final int countMax;
-    private final Map<String, TopicLanes> topics = new ConcurrentHashMap<>();
+    private final Map<String, TopicLaneSelector> topics = new ConcurrentHashMap<>();
     private final Deque<OrderedLane> ready = new ArrayDeque<>();
 
     /**
@@ -97,7 +97,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     public OrderedSender(SenderContext origin, MessageIdGenerator ids, LongSupplier producers) {
         super(origin);
         this.batches = Stream.generate(() -> new OrderedBatchSender(origin, producers.getAsLong()))
-                .limit(TopicLanes.LANES)
+                .limit(TopicLaneSelector.LANES)
                 .toList();
         this.identity = origin.identity();
         this.ids = ids;
@@ -113,7 +113,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     public void learn(TopicRoute route) {
-        TopicLanes topic = topics.get(route.topic());
+        TopicLaneSelector topic = topics.get(route.topic());
         if (topic != null) {
             topic.learn(route);
         }
@@ -128,11 +128,12 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * @throws CallFailure if the sender is closed or the topic has no queue for the message
      */
     public void add(TopicRoute route, Message message, boolean half, @Nullable SendListener listener, int heldBytes) {
-        TopicLanes known = topics.get(message.topic());
-        TopicLanes topic = known != null
+        TopicLaneSelector known = topics.get(message.topic());
+        TopicLaneSelector topic = known != null
                 ? known
                 : topics.computeIfAbsent(
-                        message.topic(), name -> new TopicLanes(route, firstQueue, link.nanoTime(), link::isDown));
+                        message.topic(),
+                        name -> new TopicLaneSelector(route, firstQueue, link.nanoTime(), link::isDown));
         QueueRef queue = topic.place(message);
         Instant now = link.settings().clock().instant();
         var single = new OrderedMessage.UnbatchedForm(message, ids.next(now), queue, half, identity.namespace(), now);
@@ -378,11 +379,12 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      */
     private void answered(Request request, SendMessageResponse answer) {
         if (answer.getEntriesCount() != request.sends.size()) {
-            boolean refused = !StatusCodes.isSuccess(answer.getStatus().getCode());
+            boolean rejected =
+                    !StatusCodeClassifier.isSuccess(answer.getStatus().getCode());
             failed(
                     request,
-                    refused
-                            ? StatusCodes.failure(answer.getStatus(), description(request))
+                    rejected
+                            ? StatusCodeClassifier.failure(answer.getStatus(), description(request))
                             : new CallFailure(
                                     CallFailure.Kind.UNKNOWN_OUTCOME,
                                     0,
@@ -399,12 +401,12 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             Status status = entry.getStatus();
             if (status.getCode() == Code.OK) {
                 request.end(send, () -> send.stored(owner, entry));
-            } else if (StatusCodes.isRetryable(status.getCode()) && endNanos(send, now) - now > 0) {
-                send.maybeStored |= StatusCodes.isUnknownOutcome(status.getCode());
+            } else if (StatusCodeClassifier.isRetryable(status.getCode()) && endNanos(send, now) - now > 0) {
+                send.maybeStored |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
                 request.toRetry.add(send);
             } else {
                 ArgosyException failure = failures.computeIfAbsent(
-                        status, each -> owner.exception(StatusCodes.failure(each, description(request))));
+                        status, each -> owner.exception(StatusCodeClassifier.failure(each, description(request))));
                 rerouteOrFail(request, send, failure);
             }
         }
@@ -552,7 +554,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     @Override
     protected List<OrderedMessage> takeWaiting(Predicate<OrderedMessage> meant) {
         List<OrderedMessage> taken = new ArrayList<>(0);
-        for (TopicLanes topic : topics.values()) {
+        for (TopicLaneSelector topic : topics.values()) {
             topic.lanes().forEach(lane -> {
                 while (!lane.waiting.isEmpty() && meant.test(lane.waiting.element())) {
                     taken.add(lane.remove());
@@ -565,7 +567,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
     @Override
     protected void skipLinger() {
-        for (TopicLanes topic : topics.values()) {
+        for (TopicLaneSelector topic : topics.values()) {
             topic.lanes().filter(lane -> !lane.waiting.isEmpty()).forEach(lane -> {
                 lane.skipsLinger = true;
                 consider(lane);

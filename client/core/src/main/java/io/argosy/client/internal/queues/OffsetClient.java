@@ -1,12 +1,12 @@
 package io.argosy.client.internal.queues;
 
 import io.argosy.client.QueueRef;
-import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.RequestTarget;
 import io.argosy.client.internal.ResponseCallback;
 import io.argosy.client.internal.RouteQueue;
-import io.argosy.client.internal.StatusCodes;
+import io.argosy.client.internal.StatusCodeClassifier;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.GetOffsetResponse;
 import io.argosy.proto.v2.MessageQueue;
@@ -26,10 +26,10 @@ import java.util.concurrent.CompletableFuture;
 public final class OffsetClient {
 
     private final ClusterLink link;
-    private final ClientIdentity identity;
+    private final RequestHeaderSigner identity;
     private final String group;
 
-    public OffsetClient(ClusterLink link, ClientIdentity identity, String group) {
+    public OffsetClient(ClusterLink link, RequestHeaderSigner identity, String group) {
         this.link = link;
         this.identity = identity;
         this.group = group;
@@ -74,7 +74,7 @@ public final class OffsetClient {
         return answer.thenApply(offset -> switch (offset.getStatus().getCode()) {
             case OK -> OptionalLong.of(offset.getOffset());
             case OFFSET_NOT_FOUND, CONSUMER_GROUP_NOT_FOUND, NOT_FOUND -> OptionalLong.empty();
-            default -> throw StatusCodes.failure(offset.getStatus(), what);
+            default -> throw StatusCodeClassifier.failure(offset.getStatus(), what);
         });
     }
 

@@ -4,9 +4,9 @@ import io.argosy.client.QueueRef;
 import io.argosy.client.QueuesChanged;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.CallbackScope;
-import io.argosy.client.internal.ClientIdentity;
+import io.argosy.client.internal.CallbackDeadlockGuard;
 import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
 import io.argosy.client.internal.TopicRoute;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The subscriptions of a pull consumer, with one {@link QueueAssignment} per topic and broker group. Thread-safe, but only
+ * The subscriptions of a pull consumer, with one {@link QueueAssignmentPoller} per topic and broker group. Thread-safe, but only
  * one thread may poll.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
@@ -41,16 +41,16 @@ public final class TopicSubscriptions {
     private record AssignmentKey(String topic, String brokerGroup) {}
 
     private final ClusterLink link;
-    private final ClientIdentity identity;
-    private final QueueAssignment.Member member;
+    private final RequestHeaderSigner identity;
+    private final QueueAssignmentPoller.Member member;
     private final OffsetClient offsets;
     private final QueuesChanged listener;
-    private final QueueReader reader;
+    private final PullQueuePrefetcher reader;
     private final Consumer<String> joined;
     private final Consumer<TopicRoute> routes = this::follow;
 
     private final Set<String> topics = ConcurrentHashMap.newKeySet();
-    private final Map<AssignmentKey, QueueAssignment> claims = new ConcurrentHashMap<>();
+    private final Map<AssignmentKey, QueueAssignmentPoller> claims = new ConcurrentHashMap<>();
     /**
      * For each queue, the offset of the first message that the last poll returned. The application may not have
      * processed those messages yet.
@@ -68,11 +68,11 @@ public final class TopicSubscriptions {
      */
     public TopicSubscriptions(
             ClusterLink link,
-            ClientIdentity identity,
-            QueueAssignment.Member member,
+            RequestHeaderSigner identity,
+            QueueAssignmentPoller.Member member,
             OffsetClient offsets,
             QueuesChanged listener,
-            QueueReader reader,
+            PullQueuePrefetcher reader,
             Consumer<String> joined) {
         this.link = link;
         this.identity = identity;
@@ -106,7 +106,7 @@ public final class TopicSubscriptions {
         polledNanos = link.nanoTime();
         CompletableFuture<Void> subscribed = link.route(topic, link.settings().requestTimeout())
                 .thenCompose(route -> CompletableFuture.allOf(
-                        claim(route).stream().map(QueueAssignment::begin).toArray(CompletableFuture<?>[]::new)));
+                        claim(route).stream().map(QueueAssignmentPoller::begin).toArray(CompletableFuture<?>[]::new)));
         return subscribed.whenComplete((done, failure) -> {
             if (failure != null) {
                 // The application has not been notified of any queue yet.
@@ -116,10 +116,10 @@ public final class TopicSubscriptions {
     }
 
     /** Creates and returns the assignments for the route's broker groups that have none yet. */
-    private List<QueueAssignment> claim(TopicRoute route) {
-        List<QueueAssignment> added = new ArrayList<>();
+    private List<QueueAssignmentPoller> claim(TopicRoute route) {
+        List<QueueAssignmentPoller> added = new ArrayList<>();
         for (String brokerGroup : route.groups()) {
-            QueueAssignment claim = new QueueAssignment(
+            QueueAssignmentPoller claim = new QueueAssignmentPoller(
                     link, identity, member, route.topic(), brokerGroup, offsets, new ReaderAdapter());
             if (claims.putIfAbsent(new AssignmentKey(route.topic(), brokerGroup), claim) == null) {
                 joined.accept(brokerGroup);
@@ -149,7 +149,7 @@ public final class TopicSubscriptions {
     public void pollBegins() {
         unfinished.clear();
         polling = true;
-        claims.values().forEach(QueueAssignment::checkLease);
+        claims.values().forEach(QueueAssignmentPoller::checkLease);
     }
 
     /** Records the messages that the application is about to process. */
@@ -183,13 +183,13 @@ public final class TopicSubscriptions {
         if (!changed.getAndSet(false)) {
             return;
         }
-        Collection<QueueAssignment> all = claims.values();
+        Collection<QueueAssignmentPoller> all = claims.values();
         boolean finished = false;
         try {
             notifyRevoked(all);
             finished = true;
         } finally {
-            for (QueueAssignment claim : all) {
+            for (QueueAssignmentPoller claim : all) {
                 claim.releaseRevoked(finished);
             }
             if (!finished) {
@@ -201,7 +201,7 @@ public final class TopicSubscriptions {
         if (!arrived.isEmpty()) {
             listener.assigned(Set.copyOf(arrived));
         }
-        for (QueueAssignment claim : all) {
+        for (QueueAssignmentPoller claim : all) {
             Optional<CallFailure> problem = claim.problem();
             if (problem.isPresent()) {
                 changed.set(true); // Other assignments may have failed too.
@@ -210,7 +210,7 @@ public final class TopicSubscriptions {
         }
     }
 
-    private void notifyRevoked(Collection<QueueAssignment> from) {
+    private void notifyRevoked(Collection<QueueAssignmentPoller> from) {
         Set<QueueRef> leaving = new HashSet<>();
         from.forEach(claim -> leaving.addAll(claim.takeRevoked()));
         if (!leaving.isEmpty()) {
@@ -224,15 +224,15 @@ public final class TopicSubscriptions {
 
     public void close() {
         link.removeRouteListener(routes);
-        List<QueueAssignment> all = new ArrayList<>();
+        List<QueueAssignmentPoller> all = new ArrayList<>();
         List.copyOf(topics).forEach(topic -> all.addAll(drop(topic)));
         leave(all);
     }
 
     /** Removes the topic, and returns its assignments, which stay active until they have left the group. */
-    private List<QueueAssignment> drop(String topic) {
+    private List<QueueAssignmentPoller> drop(String topic) {
         topics.remove(topic);
-        List<QueueAssignment> dropped = new ArrayList<>();
+        List<QueueAssignmentPoller> dropped = new ArrayList<>();
         claims.forEach((place, claim) -> {
             if (place.topic.equals(topic) && claims.remove(place, claim)) {
                 dropped.add(claim);
@@ -241,11 +241,11 @@ public final class TopicSubscriptions {
         return dropped;
     }
 
-    private void leave(List<QueueAssignment> going) {
+    private void leave(List<QueueAssignmentPoller> going) {
         if (going.isEmpty()) {
             return;
         }
-        going.forEach(QueueAssignment::startLeaving);
+        going.forEach(QueueAssignmentPoller::startLeaving);
         boolean finished = false;
         try {
             notifyRevoked(going);
@@ -254,7 +254,7 @@ public final class TopicSubscriptions {
             boolean read = finished;
             CompletableFuture<?>[] left =
                     going.stream().map(claim -> claim.leave(read)).toArray(CompletableFuture<?>[]::new);
-            if (!CallbackScope.awaitEnd(CompletableFuture.allOf(left), CLOSE_TIMEOUT)) {
+            if (!CallbackDeadlockGuard.awaitEnd(CompletableFuture.allOf(left), CLOSE_TIMEOUT)) {
                 log.warn(
                         "the leave request did not reach the cluster in time, so queues are reassigned later member={}",
                         member.member());
@@ -262,7 +262,7 @@ public final class TopicSubscriptions {
         }
     }
 
-    private final class ReaderAdapter implements QueueAssignment.AssignmentOwner {
+    private final class ReaderAdapter implements QueueAssignmentPoller.AssignmentOwner {
 
         @Override
         public void begin(QueueRef queue, long offset) {

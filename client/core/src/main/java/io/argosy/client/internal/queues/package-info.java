@@ -3,7 +3,7 @@
  * subscribes to, or all queues of an assigned topic, including later ones. The consumer does the reading. Not a public
  * API.
  *
- * <p>{@link io.argosy.client.internal.queues.QueueAssignment} tracks each queue of a subscription through these states:
+ * <p>{@link io.argosy.client.internal.queues.QueueAssignmentPoller} tracks each queue of a subscription through these states:
  * <ul>
  *   <li>MINE: the leader has assigned the queue. It becomes UNWANTED when a response omits it, or ENDING when the
  *       consumer leaves the group.

@@ -2,7 +2,7 @@ package io.argosy.client.internal.send;
 
 import io.argosy.client.ArgosyException;
 import io.argosy.client.internal.CallFailure;
-import io.argosy.client.internal.CallbackScope;
+import io.argosy.client.internal.CallbackDeadlockGuard;
 import io.argosy.client.internal.ClusterLink;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +30,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected static final long FAILOVER_NANOS = Duration.ofSeconds(2).toNanos();
 
     protected final ClusterLink link;
-    protected final ProducerCallbacks owner;
+    protected final SenderToProducerCallbacks owner;
     protected final SendOptions options;
     protected final InFlightLimiter departures;
     protected final ReentrantLock lock;
@@ -140,7 +140,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     /** Runs the user callbacks. Called after the next request has been sent, because user code may be slow. */
     protected final void runCallbacks(List<M> sends, Runnable outcomes) {
         try {
-            CallbackScope.run(outcomes);
+            CallbackDeadlockGuard.run(outcomes);
         } finally {
             sends.forEach(send -> send.flushing.ended());
         }

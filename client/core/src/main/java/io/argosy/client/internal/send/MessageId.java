@@ -1,12 +1,12 @@
 package io.argosy.client.internal.send;
 
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 
-/** The components of a message ID, which {@link MessageIds} formats as text. */
+/** The components of a message ID, which {@link MessageIdFormatter} formats as text. */
 public record MessageId(long producer, int seconds, int counter) {
 
     @Override
     public String toString() {
-        return MessageIds.text(producer, seconds, counter);
+        return MessageIdFormatter.text(producer, seconds, counter);
     }
 }

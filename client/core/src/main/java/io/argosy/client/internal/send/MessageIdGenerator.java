@@ -1,6 +1,6 @@
 package io.argosy.client.internal.send;
 
-import io.argosy.wire.batch.MessageIds;
+import io.argosy.wire.batch.MessageIdFormatter;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -22,6 +22,6 @@ public final class MessageIdGenerator {
     }
 
     public MessageId next(Instant now) {
-        return new MessageId(producer, MessageIds.seconds(now.toEpochMilli()), counter.getAndIncrement());
+        return new MessageId(producer, MessageIdFormatter.seconds(now.toEpochMilli()), counter.getAndIncrement());
     }
 }

@@ -11,19 +11,19 @@ public final class MissingQueueErrors {
     private MissingQueueErrors() {}
 
     public static CallFailure any(String topic) {
-        return refused(
+        return rejected(
                 Code.FORBIDDEN,
                 "topic " + topic + " has no writable queue; see 'argosy topic describe " + quoteLast(topic) + "'");
     }
 
     public static CallFailure at(int index, String topic, int queues) {
-        return refused(
+        return rejected(
                 Code.BAD_REQUEST,
                 "topic " + topic + " has " + queues + " queues as far as the name servers know, there is no queue "
                         + index + "; if it was created just now, try again");
     }
 
-    private static CallFailure refused(Code code, String message) {
+    private static CallFailure rejected(Code code, String message) {
         return new CallFailure(CallFailure.Kind.REFUSED, code.getNumber(), message);
     }
 }

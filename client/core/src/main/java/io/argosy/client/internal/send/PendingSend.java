@@ -31,10 +31,10 @@ public abstract class PendingSend {
         flushing.began();
     }
 
-    protected abstract void failed(ProducerCallbacks owner, ArgosyException failure);
+    protected abstract void failed(SenderToProducerCallbacks owner, ArgosyException failure);
 
     /** Returns the exception to report, which is an unknown outcome if an earlier attempt may have stored the send. */
-    protected final ArgosyException reportedFailure(ProducerCallbacks owner, ArgosyException failure) {
+    protected final ArgosyException reportedFailure(SenderToProducerCallbacks owner, ArgosyException failure) {
         return maybeStored && (failure.retryable() || failure instanceof ArgosyException.Refused)
                 ? owner.exception(new CallFailure(
                         CallFailure.Kind.UNKNOWN_OUTCOME,

@@ -1,6 +1,6 @@
 package io.argosy.client.internal.send;
 
-import io.argosy.wire.batch.BodyCodec;
+import io.argosy.wire.batch.BodyCompressionCodec;
 import java.time.Duration;
 
 /** A producer's limits and timeouts, which {@code Producer.Builder} documents. */
@@ -13,4 +13,4 @@ public record SendOptions(
         Duration deliveryTimeout,
         int requestsInFlightMax,
         long bytesInFlightMax,
-        BodyCodec compression) {}
+        BodyCompressionCodec compression) {}

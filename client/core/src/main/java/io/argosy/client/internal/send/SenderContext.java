@@ -1,7 +1,7 @@
 package io.argosy.client.internal.send;
 
-import io.argosy.client.internal.ClientIdentity;
 import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
 
 /**
  * The state that all senders of one producer share.
@@ -11,8 +11,8 @@ import io.argosy.client.internal.ClusterLink;
  */
 public record SenderContext(
         ClusterLink link,
-        ClientIdentity identity,
-        ProducerCallbacks owner,
+        RequestHeaderSigner identity,
+        SenderToProducerCallbacks owner,
         SendOptions options,
         InFlightLimiter departures,
         int firstQueue) {}

@@ -1,7 +1,7 @@
 /**
  * The parts that the producer's senders share: lanes, in-flight limits, message IDs, partitioning and the encoding of
  * unbatched messages. It uses only the value types of the public package, and creates receipts and exceptions through
- * {@link io.argosy.client.internal.send.ProducerCallbacks}. One lock per producer, in
+ * {@link io.argosy.client.internal.send.SenderToProducerCallbacks}. One lock per producer, in
  * {@link io.argosy.client.internal.send.InFlightLimiter}, guards all lanes. Not a public API.
  *
  * <p>A {@link io.argosy.client.internal.send.SendLane} has these states:

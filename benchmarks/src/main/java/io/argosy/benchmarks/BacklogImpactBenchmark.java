@@ -1,0 +1,80 @@
+package io.argosy.benchmarks;
+
+import io.argosy.benchmarks.Driver.Sender;
+import java.io.Closeable;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Measures send latency at a fixed rate, first alone and then while consumers read a backlog that is larger than
+ * memory.
+ */
+final class BacklogImpactBenchmark {
+
+    private static final double FIRST_MESSAGE_SECONDS_MAX = 60;
+    /**
+     * The warm-up for the code that reads old messages. It is short, because the backlog must outlast the measurement.
+     */
+    private static final double DRAIN_WARM_UP_SECONDS = 10;
+
+    private final BenchmarkContext bed;
+
+    BacklogImpactBenchmark(BenchmarkContext bed) {
+        this.bed = bed;
+    }
+
+    /**
+     * @param paced the fixed-rate load that runs throughout
+     * @param fill the load that creates the backlog, with a message limit
+     */
+    BenchmarkResult run(LoadGenerator.LoadProfile paced, LoadGenerator.LoadProfile fill) throws Exception {
+        bed.create(paced.target());
+        bed.create(fill.target());
+        bed.printProgress("backlog of %,.1f GB", (double) fill.limit() * fill.bodyBytes() / 1e9);
+        LoadStatistics filled = bed.fill(fill);
+        LoadStatistics published = new LoadStatistics();
+        try (Sender sender = bed.driver().sender()) {
+            LoadGenerator load = LoadGenerator.start(paced, List.of(sender), published);
+            Closeable consumers = () -> {};
+            try {
+                BenchmarkContext.Measured calm = bed.measure(published);
+                LongAdder drained = new LongAdder();
+                bed.printProgress("draining");
+                consumers = bed.consume(fill.target(), true, body -> drained.increment());
+                awaitFirst(drained);
+                DeadlineSleeper.seconds(DRAIN_WARM_UP_SECONDS);
+                long before = drained.sum();
+                long startNanos = System.nanoTime();
+                BenchmarkContext.Measured draining = bed.measureWarm(published);
+                long read = drained.sum() - before;
+                double seconds = (System.nanoTime() - startNanos) / 1e9;
+                BenchmarkResult result = new BenchmarkResult()
+                        .with(draining.slices(), paced.bodyBytes())
+                        .with(draining.latencies());
+                double calmMicros = calm.latencies().getValueAtPercentile(99) / 1e3;
+                double drainMicros = draining.latencies().getValueAtPercentile(99) / 1e3;
+                result.with("p99CalmMicros", calmMicros);
+                result.with("p99DrainMicros", drainMicros);
+                result.with("p99Ratio", drainMicros / calmMicros);
+                result.with("drainPerSecond", read / seconds);
+                result.with("publishPerSecond", draining.slices().total().rate());
+                result.with("drainedToTheEnd", drained.sum() >= filled.doneCount() ? 1 : 0);
+                result.with("backlogGigabytes", (double) filled.doneCount() * fill.bodyBytes() / 1e9);
+                return result.withMemory(bed.meter().residentMebibytes());
+            } finally {
+                consumers.close();
+                load.stop();
+            }
+        }
+    }
+
+    private static void awaitFirst(LongAdder drained) {
+        double deadline = System.nanoTime() + FIRST_MESSAGE_SECONDS_MAX * 1e9;
+        while (drained.sum() == 0) {
+            if (System.nanoTime() > deadline) {
+                throw new IllegalStateException("no message of the backlog within " + FIRST_MESSAGE_SECONDS_MAX + " s");
+            }
+            DeadlineSleeper.seconds(0.05);
+        }
+    }
+}

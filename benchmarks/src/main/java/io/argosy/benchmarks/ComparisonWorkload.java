@@ -1,0 +1,61 @@
+package io.argosy.benchmarks;
+
+import static io.argosy.benchmarks.ComparisonMetricNames.CLIENT_CPU;
+import static io.argosy.benchmarks.ComparisonMetricNames.CPU;
+import static io.argosy.benchmarks.ComparisonMetricNames.DEFERRED_CPU;
+import static io.argosy.benchmarks.ComparisonMetricNames.DRAIN_RATE;
+import static io.argosy.benchmarks.ComparisonMetricNames.FAILURES;
+import static io.argosy.benchmarks.ComparisonMetricNames.IO_WAIT;
+import static io.argosy.benchmarks.ComparisonMetricNames.OTHERS;
+import static io.argosy.benchmarks.ComparisonMetricNames.P50;
+import static io.argosy.benchmarks.ComparisonMetricNames.P99;
+import static io.argosy.benchmarks.ComparisonMetricNames.RATE;
+
+import java.util.List;
+
+/** The workloads of a {@link BrokerComparisonRunner}, in the order in which the pages show them. */
+enum ComparisonWorkload {
+    THROUGHPUT_1K(ComparisonResultLine.KAFKA),
+    THROUGHPUT_100(ComparisonResultLine.KAFKA),
+    MANY_QUEUES(ComparisonResultLine.FEW_QUEUES),
+    SINGLE_SENDS(ComparisonResultLine.ROCKETMQ),
+    LATENCY(ComparisonResultLine.KAFKA),
+    DRAIN(ComparisonResultLine.KAFKA),
+    LATENCY_DURING_DRAIN(ComparisonResultLine.KAFKA),
+    /** The disk's maximum write throughput, which is reported without a comparison. */
+    DISK(ComparisonResultLine.MACHINE);
+
+    private final String reference;
+
+    ComparisonWorkload(String reference) {
+        this.reference = reference;
+    }
+
+    /** Returns the system that Argosy is compared with. */
+    String reference() {
+        return reference;
+    }
+
+    /** Returns the metrics that the summary table shows. */
+    List<String> headline() {
+        return switch (this) {
+            case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS -> List.of(RATE, CPU);
+            case LATENCY -> List.of(P99);
+            case LATENCY_DURING_DRAIN -> List.of(P99, DRAIN_RATE);
+            case DRAIN -> List.of(RATE);
+            case DISK -> List.of();
+        };
+    }
+
+    /** Returns the metrics that are shown for every round. */
+    List<String> columns() {
+        return switch (this) {
+            case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS ->
+                List.of(RATE, CPU, CLIENT_CPU, DEFERRED_CPU, FAILURES, IO_WAIT, OTHERS);
+            case LATENCY -> List.of(P99, P50, RATE, CPU, FAILURES, IO_WAIT, OTHERS);
+            case DRAIN -> List.of(RATE, CPU, CLIENT_CPU, IO_WAIT, OTHERS);
+            case LATENCY_DURING_DRAIN -> List.of(P99, P50, RATE, DRAIN_RATE, FAILURES, IO_WAIT, OTHERS);
+            case DISK -> List.of(ComparisonMetricNames.DISK);
+        };
+    }
+}

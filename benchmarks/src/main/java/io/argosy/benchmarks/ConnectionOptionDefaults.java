@@ -1,0 +1,49 @@
+package io.argosy.benchmarks;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Provides default values for the connection and authentication options that a command line omits. */
+public interface ConnectionOptionDefaults {
+
+    /** A root command that provides more defaults than the environment variables, such as profiles. */
+    interface Source {
+        /** Returns the defaults for a subcommand whose arguments have already been parsed. */
+        ConnectionOptionDefaults defaultsOf(CommandSpec command);
+    }
+
+    /** @param option the option's long name without leading dashes, such as {@code secret-file} */
+    Optional<String> of(String option);
+
+    /** Returns the root command's defaults if it provides any, and otherwise the defaults from the environment. */
+    static ConnectionOptionDefaults ofCommand(CommandSpec command) {
+        return command.root().userObject() instanceof Source source ? source.defaultsOf(command) : in(System.getenv());
+    }
+
+    /** Returns defaults that come from environment variables. A blank variable is treated as unset. */
+    static ConnectionOptionDefaults in(Map<String, String> environment) {
+        return option -> Optional.ofNullable(environment.get(variable(option))).filter(text -> !text.isBlank());
+    }
+
+    /** Returns an option's environment variable, such as {@code ARGOSY_SECRET_FILE} for {@code secret-file}. */
+    static String variable(String option) {
+        return "ARGOSY_" + option.toUpperCase(Locale.ROOT).replace('-', '_');
+    }
+
+    /**
+     * Returns the option's value on the command line, before or after the subcommand, or empty if it is missing or
+     * blank.
+     */
+    static Optional<String> given(CommandSpec command, String option) {
+        return valueIn(command, option).or(() -> valueIn(command.root(), option));
+    }
+
+    private static Optional<String> valueIn(CommandSpec command, String option) {
+        return Optional.ofNullable(command.findOption("--" + option))
+                .map(found -> found.<Object>getValue())
+                .map(Object::toString)
+                .filter(text -> !text.isBlank());
+    }
+}

@@ -1,0 +1,112 @@
+package io.argosy.broker;
+
+import io.argosy.server.config.HostPort;
+import io.argosy.server.doctor.SystemCheckResult;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/**
+ * Checks that a replica listens on the addresses that it advertises. It resolves host names but opens no connection.
+ */
+record AdvertisedListenerCheck(BrokerConfig config) {
+
+    /**
+     * Matches loopback addresses by their text. Host names are not resolved for this check, because a name may resolve
+     * to loopback on this machine and to this machine's real address on other machines.
+     */
+    private static final Pattern LOOPBACK = Pattern.compile("localhost|127\\.[\\d.]+|::1");
+
+    List<SystemCheckResult> all() {
+        BrokerConfig.Listen listen = config.listen();
+        List<SystemCheckResult> all = new ArrayList<>(List.of(
+                own("client", "clients", listen.client(), ReplicaAddresses::client),
+                own("peer", "the other replicas", listen.peer(), ReplicaAddresses::peer),
+                own("admin", "tools", listen.admin(), ReplicaAddresses::admin)));
+        config.replicas().forEach((id, told) -> {
+            if (id != config.replica()) {
+                all.add(other("replica " + id, config.peerAddressOverrides().getOrDefault(id, told.peer())));
+            }
+        });
+        config.nameServers().forEach(address -> all.add(other("name server", address)));
+        return all;
+    }
+
+    private SystemCheckResult own(String port, String who, HostPort listen, Function<ReplicaAddresses, HostPort> part) {
+        HostPort told = part.apply(Objects.requireNonNull(config.replicas().get(config.replica())));
+        Optional<InetAddress> bound = lookUp(listen);
+        Optional<InetAddress> sentTo = lookUp(told);
+        boolean bindsAll = bound.filter(InetAddress::isAnyLocalAddress).isPresent();
+        boolean bindsLoopback = bound.filter(InetAddress::isLoopbackAddress).isPresent();
+        boolean toldHere = sentTo.filter(AdvertisedListenerCheck::isHere).isPresent();
+        boolean othersAreElsewhere = config.replicas().values().stream()
+                .map(ReplicaAddresses::peer)
+                .anyMatch(peer ->
+                        lookUp(peer).filter(AdvertisedListenerCheck::isHere).isEmpty());
+        String name = "set replicas." + config.replica() + "." + port + " to an address of this machine that " + who
+                + " reach" + (port.equals("client") ? ", or advertisedClientAddress" : "");
+        String open = "set " + port + ".host: 0.0.0.0";
+        return SystemCheckResult.fine(port + " address", told + ", listens on " + listen, "one that " + who + " reach")
+                .problemIf(
+                        !bindsAll
+                                && bound.filter(AdvertisedListenerCheck::isHere).isEmpty(),
+                        "this machine has no address " + listen.host() + " to listen on",
+                        open)
+                .problemIf(
+                        sentTo.filter(InetAddress::isAnyLocalAddress).isPresent(),
+                        who + " are sent to " + told.host() + ", which is a wildcard address",
+                        name)
+                .problemIf(
+                        isLoopback(told) && othersAreElsewhere,
+                        "the broker group spans several machines, and " + who
+                                + " on the other machines are sent to their own loopback address",
+                        name)
+                .problemIf(
+                        !bindsAll && !sentTo.equals(bound) && (toldHere || bindsLoopback),
+                        who + " are sent to " + told.host() + ", where this replica does not listen",
+                        open)
+                .problemIf(
+                        isLoopback(told) && !bindsLoopback && port.equals("client"),
+                        "clients on other machines can connect, but are then sent to their own loopback address",
+                        name)
+                .adviceIf(sentTo.isEmpty(), "the name " + told.host() + " cannot be resolved on this machine", name)
+                .adviceIf(
+                        listen.port() != 0 && listen.port() != told.port(),
+                        "the ports differ, which works only with port forwarding",
+                        "set " + port + ".port: " + told.port())
+                .adviceIf(
+                        !toldHere,
+                        "the address does not belong to this machine, which works only with port forwarding",
+                        name);
+    }
+
+    private static SystemCheckResult other(String check, HostPort address) {
+        return SystemCheckResult.fine(check, address.toString(), "a host name that can be resolved")
+                .problemIf(
+                        lookUp(address).isEmpty(),
+                        "the name " + address.host() + " cannot be resolved on this machine",
+                        "correct the name, or add it to the DNS or to /etc/hosts");
+    }
+
+    static boolean isLoopback(HostPort address) {
+        return LOOPBACK.matcher(address.host()).matches();
+    }
+
+    private static Optional<InetAddress> lookUp(HostPort address) {
+        return Optional.ofNullable(address.resolve().getAddress());
+    }
+
+    private static boolean isHere(InetAddress address) {
+        try {
+            return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+        } catch (SocketException e) {
+            return true; // The interfaces cannot be listed, which does not mean that the address is wrong.
+        }
+    }
+}

@@ -1,0 +1,407 @@
+package io.argosy.broker;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.core.LeadershipTracker;
+import io.argosy.broker.leader.remoting.AppliedTopicNumbers;
+import io.argosy.broker.leader.timer.TransactionCheckProgress;
+import io.argosy.broker.leader.timer.TransactionCheckScheduler;
+import io.argosy.broker.metrics.BrokerMetrics;
+import io.argosy.broker.protocol.admin.AdminDependencies;
+import io.argosy.broker.protocol.admin.AdminListener;
+import io.argosy.broker.protocol.registration.BrokerGroupConnections;
+import io.argosy.broker.protocol.registration.ClusterRoutes;
+import io.argosy.broker.protocol.registration.ClusterSettingsSync;
+import io.argosy.broker.protocol.registration.NameServerRegistrar;
+import io.argosy.broker.protocol.registration.SettingsSyncStartupGate;
+import io.argosy.broker.protocol.registration.TopicAndGroupSettingsSync;
+import io.argosy.broker.protocol.remoting.HostResolver;
+import io.argosy.broker.protocol.remoting.OpenTransactionScanner;
+import io.argosy.broker.protocol.remoting.QueueBoundsLookup;
+import io.argosy.broker.protocol.remoting.RemotingHandlerWiring;
+import io.argosy.broker.protocol.remoting.RemotingSendAdmission;
+import io.argosy.broker.protocol.rocketmq.BrokerClientServer;
+import io.argosy.broker.protocol.rocketmq.BrokerRoutes;
+import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
+import io.argosy.broker.protocol.rocketmq.LongLivedStreamService;
+import io.argosy.broker.protocol.rocketmq.RelayLimits;
+import io.argosy.broker.protocol.rocketmq.RpcQuotaThrottler;
+import io.argosy.broker.protocol.stream.FetchConfig;
+import io.argosy.broker.protocol.stream.FetchService;
+import io.argosy.broker.protocol.stream.ProduceFetchService;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.BrokerGroupStage;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.settings.SettingsSynchronizer;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.NameServerInfo;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.node.RaftServer;
+import io.argosy.server.config.HostPort;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.server.process.ServerStartException;
+import io.argosy.server.session.ClientSettingsNegotiator;
+import io.argosy.server.session.ClientSettingsPolicy;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.route.RouteSource;
+import io.grpc.ServerServiceDefinition;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Assembles a broker's client and admin listeners. They are created before the Raft node starts, because peers forward
+ * requests to it immediately. They are opened afterwards, the client port last.
+ */
+final class BrokerListenerWiring {
+
+    /** How long a shutdown waits for in-flight sends and acknowledgements. Long polls are cut off. */
+    private static final Duration DRAIN = Duration.ofMillis(500);
+
+    final BrokerClientServer plane;
+    final StartupCatchUpTracker catchingUp;
+    final SettingsSyncStartupGate joining;
+    final BrokerGroupConnections otherGroups;
+    final ClusterSettingsSync settingsCopies;
+    final TopicAndGroupSettingsSync newerSettings;
+    final ReplicaAddressBook directory;
+
+    private final ReplicaWiring replica;
+    private final LeaderWiring leading;
+    private final BrokerConfig config;
+    private final LeaderChangeCounter leaderChanges;
+    private final ProduceFetchService bulk;
+    /** These two futures complete before the first request arrives. */
+    private final CompletableFuture<AdminListener> admin = new CompletableFuture<>();
+
+    private final CompletableFuture<MessageSearchWiring> messages = new CompletableFuture<>();
+
+    BrokerListenerWiring(ReplicaWiring replica, LeaderWiring leading, ComponentLifecycle lifecycle) {
+        this.replica = replica;
+        this.leading = leading;
+        BrokerContext ground = replica.ground;
+        config = ground.config;
+        ReplicatedState state = replica.state;
+        BrokerMetrics metrics = replica.metrics;
+        TopicTable topics = state.topics();
+        LeadershipTracker leadership = leading.leadership();
+        leading.clients().onSimpleConsumer((group, read) -> {
+            // A simple consumer polls the broker groups in turn, so fix its start offsets now, or it would miss
+            // messages that arrive before its first poll. With a single broker group this is unnecessary, because that
+            // group receives all of the consumer's requests.
+            if (!replica.otherGroups.groups().isEmpty()) {
+                leading.consuming().fixStartOffsets(group, read);
+            }
+        });
+        otherGroups = lifecycle.add(
+                "links to other groups", new BrokerGroupConnections(replica.otherGroups::groups, ground.prover));
+        newerSettings = new TopicAndGroupSettingsSync(
+                new SettingsSynchronizer(topics, state.progress()),
+                () -> leadership.view().self() && state.features().isOn(Feature.SPREAD),
+                leading.proposals(),
+                otherGroups,
+                ground.clock);
+        joining = new SettingsSyncStartupGate(
+                state.settings(), topics, replica.otherGroups::maybeWithSettings, newerSettings::isSynced);
+        replica.rights.denyUntil(joining::isOpen);
+        settingsCopies = new ClusterSettingsSync(leading, otherGroups, joining, ground.clock);
+        state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, ground.self));
+        leaderChanges = new LeaderChangeCounter(ground.nanoClock);
+        state.machine().onRoleChange(leaderChanges::roleChanged);
+        directory = new ReplicaAddressBook(config, ground.raftConfig.peers(), replica.node::status);
+        FetchService fetching = lifecycle.add(
+                "fetching",
+                new FetchService(
+                        leading,
+                        replica.rights::identify,
+                        replica.namespaces,
+                        replica.quotas,
+                        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad,
+                        "fetch-" + ground.self,
+                        FetchConfig.DEFAULT));
+        state.queues().onAdvance(fetching.listener());
+        metrics.total("argosy.fetch.bytes", "Bytes of entries sent on Fetch streams", fetching::sentBytes);
+        metrics.total("argosy.fetch.disk.bytes", "Those of them that came from the disk", fetching::diskBytes);
+        metrics.gauge("argosy.fetch.streams", "Open Fetch streams", fetching::openStreams);
+        metrics.gauge(
+                "argosy.fetch.waiting.bytes", "Bytes of answers whose clients read slowly", fetching::unreadBytes);
+        bulk = new ProduceFetchService(fetching, this::replicas, replica.clientLimits.requests(), metrics.produce());
+        metrics.gauge("argosy.produce.bytes", "Bytes of batches under way here", bulk::inFlightBytes);
+        catchingUp = new StartupCatchUpTracker(
+                replica.node::status, leader -> admin.thenCompose(open -> open.committedAt(leader)), ground.nanoClock);
+        plane = lifecycle.add(
+                "client plane",
+                new BrokerClientServer(new BrokerClientServer.Dependencies(
+                        config.listen().client().resolve(),
+                        ground.clientTls,
+                        leadership,
+                        new ClusterRoutes(
+                                new BrokerRoutes(
+                                        config.group(),
+                                        () -> replica.node.status().groupUuid(),
+                                        leadership,
+                                        this::replicas,
+                                        topics,
+                                        config.topics().autoCreate(),
+                                        state.features()),
+                                replica.otherGroups),
+                        metrics.metered(RpcQuotaThrottler.of(
+                                LeaderMethodTable.of(leading),
+                                replica.quotas,
+                                replica.timers,
+                                bulk.throttledBytesMax())),
+                        leading.clients(),
+                        replica.rights,
+                        replica.namespaces,
+                        replica.quotas,
+                        new ClientSettingsNegotiator(
+                                ClientSettingsPolicy.DEFAULT,
+                                group -> settingsOf(state.progress().settings(group))),
+                        directory::peer,
+                        ground.prover,
+                        relayLimits(config),
+                        replica.clientLimits,
+                        replica.timers,
+                        ground.clock,
+                        catchingUp,
+                        () -> othersMayLead(replica.node.status()),
+                        config.remotingClients() ? Optional.of(remoting(lifecycle)) : Optional.empty(),
+                        List.of(bulk, operators()))));
+        replica.namespaces.onChange(
+                () -> replica.timers.schedule(0, () -> plane.telemetry().endRenamed()));
+    }
+
+    private RemotingHandlerWiring.Dependencies remoting(ComponentLifecycle lifecycle) {
+        ReplicatedState state = replica.state;
+        RemotingMessageFinder finder = lifecycle.add(
+                "searches of classic clients",
+                new RemotingMessageFinder(
+                        messages,
+                        state.topics(),
+                        state.queues(),
+                        new QueueReader(replica.messageLog, state.topics()),
+                        new DeliveredMessageEncoder(config.group()),
+                        replica.clientLimits.responses(),
+                        replica.quotas,
+                        replica.ground.nanoClock));
+        QueueBoundsLookup ends = (name, queueId) -> state.topics()
+                .topic(name)
+                .map(topic -> new QueueBoundsLookup.Bounds(
+                        state.queues().minOffset(topic.topicId(), queueId),
+                        state.queues().maxOffset(topic.topicId(), queueId)))
+                .orElse(new QueueBoundsLookup.Bounds(0, 0));
+        return new RemotingHandlerWiring.Dependencies(
+                replica.ground.self.value(),
+                config.group(),
+                ends,
+                new OpenTransactionScanner(
+                        state.pending(),
+                        leading.bodies(),
+                        state.topics(),
+                        replica.namespaces,
+                        finder.thread(),
+                        replica.ground.clock,
+                        replica.ground.nanoClock,
+                        TransactionCheckScheduler.FIRST_MILLIS,
+                        OpenTransactionScanner.ROWS_MAX)::open,
+                new AppliedTopicNumbers(config.group(), state.topics(), state.features()),
+                finder,
+                group -> state.progress().settings(group).effectiveAttempts(),
+                () -> admin.join().forUsers(),
+                // Remoting clients are rejected until this feature is enabled, because replicas of older versions would
+                // misinterpret some of their requests.
+                () -> state.features().whyDisabled(Feature.USERS_OF_CLIENTS),
+                new RemotingSendAdmission(
+                        replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers),
+                HostResolver.SYSTEM);
+    }
+
+    /** Returns the admin service for the client port. Its calls are unary, so it has no streams to end. */
+    private LongLivedStreamService operators() {
+        return new LongLivedStreamService() {
+            @Override
+            public ServerServiceDefinition definition() {
+                return admin.join().forUsers();
+            }
+
+            @Override
+            public void endStreams() {}
+        };
+    }
+
+    /**
+     * Opens the admin port for operators and the other replicas.
+     *
+     * @param askedTransactions the number of status checks sent for each open transaction
+     */
+    AdminListener openAdmin(
+            TransactionCheckProgress askedTransactions,
+            RegistrationWiring registration,
+            RaftServer raft,
+            ConfigReloader reloading,
+            ComponentLifecycle lifecycle) {
+        BrokerContext ground = replica.ground;
+        MessageSearchWiring stored = new MessageSearchWiring(replica, leading, lifecycle);
+        messages.complete(stored);
+        AdminDependencies parts = new AdminDependencies(
+                config.group(),
+                replica.node,
+                replica.state,
+                leading,
+                response -> describe(
+                        registration.registrar,
+                        response.setDrainedMillis(raft.drained().toMillis())),
+                replica.stops,
+                askedTransactions,
+                stored,
+                replica.rights,
+                ground.secret,
+                new AdminDependencies.ProcessControls(
+                        raft::drain, request -> reloading.reload(request.getMayDelete()), replica.timers));
+        try {
+            AdminListener listener = new AdminListener(
+                    config.listen().admin().resolve(),
+                    parts,
+                    directory::admin,
+                    new PeerAuthenticator(ground.credentials, ground.random, ground.nanoClock),
+                    ground.prover,
+                    ground.clock);
+            admin.complete(lifecycle.add("admin", listener));
+            return listener;
+        } catch (IOException e) {
+            throw ServerStartException.cannotListen("admin", config.listen().admin(), e);
+        }
+    }
+
+    /** Adds the state of registration, clients, peers and the disk to a {@code DescribeReplica} response. */
+    private void describe(NameServerRegistrar registrar, DescribeReplicaResponse.Builder response) {
+        BrokerContext ground = replica.ground;
+        registrar
+                .nameServers()
+                .forEach(server -> response.addNameServers(NameServerInfo.newBuilder()
+                        .setAddress(server.address().toString())
+                        .setState(server.standing().name())
+                        .setDetail(server.detail())
+                        .setEncryption(server.encryption())));
+        replica.transport.copyRejection().ifPresent(response::setKeptOut);
+        boolean openToAll = replica.rights.ignoresKeys()
+                && !config.listen().client().resolve().getAddress().isLoopbackAddress();
+        response.setRecentLeaderChanges(leaderChanges.recentCount())
+                .addAllCopies(replica.transport.recentCopies())
+                .setClockAheadMillis(ground.clock.skew().aheadMillis())
+                .setClocksCompared(ground.clock.skew().replicas())
+                .setOpenToAll(openToAll)
+                .setEncryption(ground.clientTls.describe(ground.clock.instant()))
+                .setChecksUsers(!replica.rights.table().isOff())
+                .addAllManagedByAll(replica.rights.managedByAll())
+                .addAllOlderSecrets(replica.rights.olderSecrets())
+                .addAllPassedProducers(plane.passedProducers()
+                        .since(replica.state.topics().lifecycle().propagatedMillis()))
+                .addAllGauges(replica.metrics.alertGauges())
+                .setLogMaxBytes(replica.folder.logLimit.maxBytes())
+                .setDiskFreeBytes(config.dataFolder().toFile().getUsableSpace())
+                .setDiskBytes(config.dataFolder().toFile().getTotalSpace());
+    }
+
+    /** Opens the client port. */
+    void openForClients(ComponentLifecycle lifecycle) {
+        try {
+            plane.start();
+        } catch (IOException e) {
+            throw ServerStartException.cannotListen("client", config.listen().client(), e);
+        }
+        lifecycle.onStop("client listener", () -> {
+            closeForClients();
+            plane.awaitDrained(DRAIN);
+        });
+        replica.state.topics().lifecycle().onChange(() -> replica.timers.schedule(0, this::closeIfGone));
+        closeIfGone();
+    }
+
+    private void closeIfGone() {
+        if (gone().isPresent()) {
+            closeForClients();
+        }
+    }
+
+    /** Returns a message for operators if the broker group was removed from the cluster. */
+    Optional<String> gone() {
+        return replica.state.topics().stage() == BrokerGroupStage.GONE
+                ? Optional.of("broker group " + config.group() + " was removed from the cluster: stop this process")
+                : Optional.empty();
+    }
+
+    private void closeForClients() {
+        plane.closeListener();
+        bulk.end();
+    }
+
+    /**
+     * Returns the replicas for routes. The leader marks reachable peers as connected; a follower marks only itself and
+     * its leader.
+     */
+    private List<RouteSource.Replica> replicas() {
+        RaftStatus status = replica.node.status();
+        Optional<Set<Integer>> remoting = replica.otherGroups.remotingReplicas();
+        return directory.advertised(status).stream()
+                .map(address -> {
+                    ReplicaId id = new ReplicaId(address.getReplicaId());
+                    boolean connected = id.equals(status.self())
+                            || status.leader().filter(id::equals).isPresent()
+                            || status.peers().stream()
+                                    .anyMatch(peer ->
+                                            peer.id().equals(id) && peer.reachable() && !lacksMuch(peer, status));
+                    return new RouteSource.Replica(
+                            id.value(),
+                            address.getClientHost(),
+                            address.getClientPort(),
+                            new HostPort(address.getAdminHost(), address.getAdminPort()).toString(),
+                            connected,
+                            replica.otherGroups.process(id.value()),
+                            remoting.map(known -> known.contains(id.value())).orElse(config.remotingClients()),
+                            replica.otherGroups.createsByName(id.value()));
+                })
+                .toList();
+    }
+
+    /**
+     * Returns whether the peer is still catching up and so keeps its client port closed. A peer that reports no applied
+     * index counts as caught up.
+     */
+    private static boolean lacksMuch(RaftStatus.PeerStatus peer, RaftStatus status) {
+        return peer.appliedIndex() > 0
+                && status.commitIndex() - peer.appliedIndex() > StartupCatchUpTracker.FOLLOWER_LAG_MAX;
+    }
+
+    private static boolean othersMayLead(RaftStatus status) {
+        int voters = status.membership().map(members -> members.voters().size()).orElse(1);
+        return voters - 1 > voters / 2;
+    }
+
+    /** Returns the client settings for a group's push consumers, including the group's retry policy. */
+    static ClientSettingsPolicy settingsOf(ConsumerGroupSettings group) {
+        ClientSettingsPolicy all = ClientSettingsPolicy.DEFAULT;
+        return group.attempts().isEmpty() && group.delays().isEmpty()
+                ? all
+                : all.withRedelivery(group.effectiveAttempts(), group.effectiveDelays());
+    }
+
+    private static RelayLimits relayLimits(BrokerConfig config) {
+        RelayLimits limits = RelayLimits.DEFAULT;
+        return new RelayLimits(
+                limits.holdMax(),
+                limits.deadlineMargin(),
+                config.memory().heldCallsBytes(),
+                limits.pauseMin(),
+                limits.pauseMax());
+    }
+}

@@ -1,0 +1,111 @@
+package io.argosy.broker;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ScrubStatus;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A proxy for the Raft node, for components that are created before the node starts. The state machine and its
+ * listeners must exist first, because the node replays entries into them at startup. Until {@link #attach}, proposals
+ * fail as if no leader were known. The proxy also measures commit latency.
+ */
+final class LateBoundRaftNodeProxy implements RaftNode {
+
+    private final LongConsumer committedAfterNanos;
+    private final LongSupplier nanoClock;
+    private volatile @Nullable RaftNode node;
+
+    LateBoundRaftNodeProxy(LongConsumer committedAfterNanos, LongSupplier nanoClock) {
+        this.committedAfterNanos = committedAfterNanos;
+        this.nanoClock = nanoClock;
+    }
+
+    void attach(RaftNode started) {
+        node = started;
+    }
+
+    @Override
+    public void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {
+        RaftNode started = node;
+        if (started == null) {
+            listener.accept(new ProposeResult.NotLeader(Optional.empty()));
+            return;
+        }
+        long startNanos = nanoClock.getAsLong();
+        started.propose(payload, payloadCrc, result -> {
+            if (result instanceof ProposeResult.Committed) {
+                committedAfterNanos.accept(nanoClock.getAsLong() - startNanos);
+            }
+            listener.accept(result);
+        });
+    }
+
+    @Override
+    public CompletableFuture<Long> readIndex() {
+        RaftNode started = node;
+        return started == null ? failedFuture(new NotLeaderException("the replica is starting")) : started.readIndex();
+    }
+
+    @Override
+    public RaftStatus status() {
+        return started().status();
+    }
+
+    @Override
+    public CompletableFuture<UUID> bootstrap() {
+        return started().bootstrap();
+    }
+
+    @Override
+    public void scrub(long bytesPerSecond) {
+        started().scrub(bytesPerSecond);
+    }
+
+    @Override
+    public ScrubStatus scrubStatus() {
+        return started().scrubStatus();
+    }
+
+    @Override
+    public AdminOperations operations() {
+        return started().operations();
+    }
+
+    @Override
+    public LogReader log() {
+        return started().log();
+    }
+
+    @Override
+    public void setRejectsWrites(boolean rejects) {
+        started().setRejectsWrites(rejects);
+    }
+
+    @Override
+    public void trim(long upToIndex) {
+        started().trim(upToIndex);
+    }
+
+    /** Does nothing: the code that started the node closes it. */
+    @Override
+    public void close() {}
+
+    private RaftNode started() {
+        RaftNode started = node;
+        if (started == null) {
+            throw new IllegalStateException("the replica is starting");
+        }
+        return started;
+    }
+}

@@ -1,0 +1,78 @@
+package io.argosy.broker;
+
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.log.search.LogIndexer;
+import io.argosy.broker.log.search.MessageHistory;
+import io.argosy.broker.log.search.MessageHistoryExplainer;
+import io.argosy.broker.log.search.MessageSearch;
+import io.argosy.broker.log.search.MessageSearchQuery;
+import io.argosy.broker.protocol.admin.AdminDependencies;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftNode.NotCommittedException;
+import io.argosy.raft.RaftStatus;
+import io.argosy.server.process.ComponentLifecycle;
+import java.util.Set;
+
+/**
+ * Assembles the message search of this replica. Its on-disk index is derived from the log and can be deleted safely.
+ */
+final class MessageSearchWiring implements AdminDependencies.MessageLookup {
+
+    private final RaftNode node;
+    private final MessageSearch messages;
+    private final MessageHistoryExplainer explaining;
+
+    MessageSearchWiring(ReplicaWiring replica, LeaderWiring layer, ComponentLifecycle lifecycle) {
+        BrokerContext ground = replica.ground;
+        ReplicatedState state = replica.state;
+        node = replica.node;
+        LogIndexer index = lifecycle.add(
+                "index for searches",
+                LogIndexer.start(
+                        node,
+                        replica.messageLog,
+                        ground.clock,
+                        replica.folder.disk,
+                        ground.config.dataFolder().resolve("query")));
+        messages = new MessageSearch(
+                index,
+                node,
+                replica.messageLog,
+                new MessageSearch.SearchSources(
+                        state.topics(),
+                        state.queues(),
+                        new QueueReader(replica.messageLog, state.topics()),
+                        state.pending()),
+                ground.nanoClock);
+        explaining = new MessageHistoryExplainer(
+                messages,
+                state.progress(),
+                (group, topic) -> layer.clients().filters(group, topic).orElse(Set.of()),
+                layer.consuming()::isLastAttempt,
+                ground.clock);
+    }
+
+    @Override
+    public MessageSearch.Page find(MessageSearchQuery query) {
+        requireOlderLog();
+        return messages.find(query);
+    }
+
+    @Override
+    public MessageHistory life(String id, String group) {
+        requireOlderLog();
+        return explaining.history(id, group);
+    }
+
+    /**
+     * Rejects searches on a follower that is still backfilling older entries, so that the caller tries another replica.
+     */
+    private void requireOlderLog() {
+        RaftStatus status = node.status();
+        if (status.backfilling() && !status.leading()) {
+            throw new NotCommittedException("older messages are still being copied from another replica");
+        }
+    }
+}

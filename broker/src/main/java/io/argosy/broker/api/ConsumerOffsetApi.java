@@ -1,0 +1,38 @@
+package io.argosy.broker.api;
+
+import java.util.OptionalLong;
+
+/** Commits and looks up offsets, on the leader. Lookups complete only after a quorum has confirmed the leadership. */
+public interface ConsumerOffsetApi {
+
+    /** Stores the offset at which the consumer group continues. Completes when the change is committed in the log. */
+    void commit(CallContext context, GroupQueue queue, long offset, Completion<EmptyResult> completion);
+
+    /** Returns the offset at which the consumer group continues. Rejects with {@code OFFSET_NOT_FOUND} if it has none. */
+    void committed(CallContext context, GroupQueue queue, Completion<Long> completion);
+
+    /** Looks up the offset of the queue's beginning, of its end, or of a timestamp. */
+    void find(CallContext context, OffsetQuery query, Completion<Long> completion);
+
+    /**
+     * The consumer group and queue whose offset is committed or looked up.
+     *
+     * @param group the full name of the consumer group
+     * @param remoting whether the caller is a RocketMQ remoting consumer. For such a consumer, committed offsets and
+     *     acknowledgements are treated as one position.
+     */
+    record GroupQueue(String group, QueueName queue, boolean remoting) {}
+
+    /** A position in a queue. */
+    enum Position {
+        /** The oldest retained message. */
+        BEGINNING,
+        /** The offset that the next message will get. */
+        END,
+        /** The first message that was stored at or after a time. */
+        TIMESTAMP
+    }
+
+    /** @param timestampMillis required for {@link Position#TIMESTAMP}, and ignored otherwise */
+    record OffsetQuery(QueueName queue, Position position, OptionalLong timestampMillis) {}
+}

@@ -1,0 +1,511 @@
+package io.argosy.broker.leader;
+
+import io.argosy.broker.api.AtomicPublisher;
+import io.argosy.broker.api.BatchLocatorApi;
+import io.argosy.broker.api.BatchPublisher;
+import io.argosy.broker.api.ConsumerOffsetApi;
+import io.argosy.broker.api.DeadLetterWriteApi;
+import io.argosy.broker.api.DelayedRecallApi;
+import io.argosy.broker.api.EndTransactionApi;
+import io.argosy.broker.api.EndTransactionApi.StatusCheckEncoder;
+import io.argosy.broker.api.GroupMembershipApi;
+import io.argosy.broker.api.Publisher;
+import io.argosy.broker.api.PullByOffsetApi;
+import io.argosy.broker.api.QueueAssignmentApi;
+import io.argosy.broker.api.QueueLockApi;
+import io.argosy.broker.api.ReceiveAndAckApi;
+import io.argosy.broker.api.TopicCreator;
+import io.argosy.broker.leader.consume.BatchReadService;
+import io.argosy.broker.leader.consume.ConsumeService;
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.consume.ConsumerGroupExpiry;
+import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.LeadershipTracker;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.publish.AtomicSendPublisher;
+import io.argosy.broker.leader.publish.CompactBatchPublisher;
+import io.argosy.broker.leader.publish.MessagePublisher;
+import io.argosy.broker.leader.publish.PublishTopicResolver;
+import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
+import io.argosy.broker.leader.remoting.ProducerTopicCreator;
+import io.argosy.broker.leader.remoting.QueueLockTable;
+import io.argosy.broker.leader.remoting.RemotingDeadLetterWriter;
+import io.argosy.broker.leader.remoting.RemotingGroupCoordinator;
+import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
+import io.argosy.broker.leader.retention.DeletedResourcePurger;
+import io.argosy.broker.leader.retention.LogRetention;
+import io.argosy.broker.leader.retention.PreTrimPendingCopier;
+import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.leader.session.TransactionCheckSource;
+import io.argosy.broker.leader.share.QueueAssignmentCoordinator;
+import io.argosy.broker.leader.timer.DelayedMessageAdmission;
+import io.argosy.broker.leader.timer.DelayedMessageRecaller;
+import io.argosy.broker.leader.timer.DelayedMessageScheduler;
+import io.argosy.broker.leader.timer.EndTransactionProcessor;
+import io.argosy.broker.leader.timer.TransactionCheckProgress;
+import io.argosy.broker.leader.timer.TransactionCheckScheduler;
+import io.argosy.broker.leader.timer.TransactionResolver;
+import io.argosy.broker.leader.upgrade.FeatureLevelComponents;
+import io.argosy.broker.leader.upgrade.FeatureLevelHold;
+import io.argosy.broker.leader.upgrade.FeatureLevelUpgrader;
+import io.argosy.broker.leader.upgrade.PreUpgradeDataCheck;
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.message.DeliveredMessageEncoder;
+import io.argosy.broker.state.pending.PendingMessageReader;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.process.ComponentLifecycle;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * Creates and wires the components of the leader layer. The server and the simulator both use this class, so they run
+ * the same wiring. The layer is created before the Raft node starts, because it observes every applied entry; call
+ * {@link #begin} once the node runs.
+ */
+public final class LeaderWiring {
+
+    /**
+     * The dependencies of the leader layer.
+     *
+     * @param group the name of the broker group
+     * @param node the Raft node, which need not be running yet
+     * @param timers the timers for queue assignments, group membership and queue locks
+     * @param responseBudget the memory budget for responses, shared by all client reads
+     * @param otherGroups the view of the other broker groups
+     * @param hold limits the feature level that this replica advertises
+     * @param clockChecked whether the clock skew check has run, so that a wrong clock would have been detected
+     */
+    public record Dependencies(
+            String group,
+            ReplicaId self,
+            RaftNode node,
+            MessageLog log,
+            ReplicatedState state,
+            ResourceAuthorizer access,
+            TopicDefaults topicDefaults,
+            Duration groupExpiry,
+            RetentionConfig retention,
+            LeaderExecutors loops,
+            MonotonicScheduler timers,
+            ByteBudget responseBudget,
+            LeaderMemoryBudget memory,
+            TopicAutoCreateGuard otherGroups,
+            FeatureLevelHold hold,
+            InstantSource clock,
+            BooleanSupplier clockChecked,
+            LongSupplier nanoClock) {}
+
+    private final Dependencies dependencies;
+    private final CommandProposer proposer;
+    private final LeadershipTracker leadership;
+    private final ClientRegistry clients;
+    private final TopicAccessChecker uses;
+    private final ConsumeService service;
+    private final RemotingGroupCoordinator members;
+    private final ConsumerMetadataReplicator consumerRecorder;
+    private final NoEffectCommandExplainer offsetConsumers;
+    private final UnreadDeletionMonitor deletedUnread;
+    private final PendingMessageReader bodies;
+    private final LogRetention retention;
+    private final FeatureLevelComponents upgrade;
+    private final TransactionResolver transactionEnds;
+    private final PublishTopicResolver topicResolver;
+    private final Publisher publisher;
+    private final BatchPublisher batchPublisher;
+    private final AtomicPublisher atomicPublisher;
+    private final DelayedRecallApi delayedMessages;
+    private final EndTransactionApi transactions;
+    private final ConsumerGroupExpiry groupExpiry;
+    private final DeletedResourcePurger deletionsDue;
+    private final QueueAssignmentCoordinator sharedQueues;
+    private final QueueLockTable queueLocks;
+    private final ProducerTopicCreator ensureTopic;
+    private final RemotingDeadLetterWriter deadLetters;
+    private volatile Optional<DelayedMessageScheduler> dueMessages = Optional.empty();
+
+    /** @param lifecycle closes the components that this constructor starts */
+    public LeaderWiring(Dependencies dependencies, ComponentLifecycle lifecycle) {
+        this.dependencies = dependencies;
+        ReplicatedState state = dependencies.state;
+        RaftNode node = dependencies.node;
+        InstantSource clock = dependencies.clock;
+        proposer = new CommandProposer(node, state.machine()::result);
+        leadership = new LeadershipTracker(dependencies.self);
+        state.machine().onRoleChange(leadership::roleChanged);
+        state.machine().onApplied(leadership::applied);
+        // Messages are read from the log, so all entries after the last trimmed one are still needed.
+        state.machine().readsFrom(() -> state.queues().trimIndex() + 1);
+        clients = new ClientRegistry(
+                dependencies.self.value(),
+                dependencies.nanoClock,
+                dependencies.memory.of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
+        uses = new TopicAccessChecker(state.topics(), dependencies.access);
+        service = lifecycle.add(
+                "consuming",
+                ConsumeService.start(
+                        new ConsumeService.Dependencies(
+                                node,
+                                proposer,
+                                leadership,
+                                state.topics(),
+                                uses,
+                                state.progress(),
+                                clients,
+                                dependencies.group,
+                                dependencies.loops.workers(),
+                                dependencies.responseBudget,
+                                dependencies.memory,
+                                new ConsumeService.RetryFeatures(
+                                        () -> state.features().isOn(Feature.ATTEMPTS),
+                                        () -> state.features().isOn(Feature.FAILURES),
+                                        () -> state.features().isOn(Feature.GROUPS_WAIT),
+                                        () -> state.features().isOn(Feature.ACK_TIMEOUT),
+                                        dependencies.topicDefaults.retention()),
+                                () -> state.features().isOn(Feature.KEPT_FILTERS),
+                                () -> state.features().isOn(Feature.USERS_OF_CLIENTS),
+                                clock),
+                        ConsumeConfig.DEFAULT.withAutoCreateTopics(
+                                dependencies.topicDefaults.autoCreate().enabled()),
+                        state.queues(),
+                        new QueueReader(dependencies.log, state.topics()),
+                        dependencies.loops.loop("consume")));
+        members = new RemotingGroupCoordinator(uses, leadership, dependencies.timers);
+        service.yieldToRemoting(members::reads);
+        service.track(members.published());
+        consumerRecorder = new ConsumerMetadataReplicator(
+                state.consumers(),
+                proposer,
+                leadership,
+                () -> state.features().isOn(Feature.CONSUMER_RECORDS),
+                dependencies.loops.workers(),
+                clock);
+        service.positions().replicateWith(consumerRecorder);
+        offsetConsumers = new NoEffectCommandExplainer(
+                clients,
+                members.published(),
+                state.progress(),
+                new ConsumeModeTracker(consumerRecorder, state.progress()::groups, dependencies.nanoClock));
+        service.setRemotePlacements(dependencies.otherGroups::places);
+        groupExpiry = new ConsumerGroupExpiry(
+                dependencies.groupExpiry,
+                state.progress(),
+                () -> leadership.view().self() && state.features().isOn(Feature.SETTINGS),
+                clients::clientsOf,
+                group -> {
+                    offsetConsumers.groupDeleted(group);
+                    service.deleteGroup(group, deletion -> {});
+                },
+                clock,
+                dependencies.nanoClock);
+        deletionsDue = new DeletedResourcePurger(
+                state, proposer, () -> leadership.view().self() && dependencies.clockChecked.getAsBoolean(), clock);
+        deletedUnread = new UnreadDeletionMonitor(
+                state.progress(), state.topics(), state.queues()::trims, dependencies.nanoClock);
+        bodies = new PendingMessageReader(state.pending(), dependencies.log);
+        retention = new LogRetention(
+                node,
+                dependencies.log,
+                state,
+                proposer,
+                state.topics()::rejecting,
+                groupExpiry::isExpired,
+                deletedUnread,
+                service::expire,
+                new PreTrimPendingCopier(proposer, state.pending(), bodies, dependencies.loops.workers(), clock),
+                dependencies.retention,
+                clock);
+        upgrade = new FeatureLevelComponents(
+                state.features(),
+                dependencies.hold,
+                new FeatureLevelUpgrader(
+                        node,
+                        proposer,
+                        state.features(),
+                        dependencies.hold,
+                        new PreUpgradeDataCheck(state.topics(), dependencies.log, clock.millis()),
+                        clock,
+                        dependencies.nanoClock));
+        topicResolver = new PublishTopicResolver(
+                proposer,
+                state.topics(),
+                uses,
+                dependencies.topicDefaults.autoCreate(),
+                dependencies.topicDefaults.retention(),
+                dependencies.otherGroups,
+                () -> state.features().isOn(Feature.SPREAD),
+                retention,
+                clock);
+        transactionEnds = new TransactionResolver(
+                dependencies.group, proposer, state.pending(), bodies, clock, dependencies.loops.workers());
+        DelayedMessageAdmission delays = new DelayedMessageAdmission(
+                dependencies.group, state.features(), state.pending(), dependencies.clockChecked);
+        publisher = new MessagePublisher(proposer, topicResolver, delays, clock);
+        batchPublisher = new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock);
+        atomicPublisher = new AtomicSendPublisher(proposer, topicResolver, state.features(), service.inputs(), clock);
+        delayedMessages = new DelayedMessageRecaller(proposer, uses, delays, clock);
+        transactions = new EndTransactionProcessor(transactionEnds, uses);
+        QueueAssignmentCoordinator.ConsumerGroupAccess groups = new QueueAssignmentCoordinator.ConsumerGroupAccess(
+                state.progress()::groups, () -> state.features().isOn(Feature.KNOWN_SHARERS), service::withGroup);
+        sharedQueues = new QueueAssignmentCoordinator(state.topics(), groups, uses, leadership, dependencies.timers);
+        queueLocks = new QueueLockTable(uses, leadership, dependencies.timers, members.published());
+        ensureTopic = new ProducerTopicCreator(topicResolver);
+        deadLetters = new RemotingDeadLetterWriter(
+                uses, state.topics(), proposer, retention, dependencies.topicDefaults.retention(), clock);
+        leadership.onChange(() -> {
+            if (leadership.view().self()) {
+                clients.beganToLead();
+            }
+        });
+    }
+
+    /**
+     * Starts delivering delayed messages and checking open transactions. Call this once the Raft node runs.
+     *
+     * @param questions receives the source of transaction status checks
+     */
+    public TransactionCheckProgress begin(
+            Consumer<TransactionCheckSource> questions, StatusCheckEncoder checkEncoder, ComponentLifecycle lifecycle) {
+        DelayedMessageScheduler due = lifecycle.add(
+                "delayed messages",
+                new DelayedMessageScheduler(
+                        proposer,
+                        leadership,
+                        dependencies.state.pending(),
+                        bodies,
+                        dependencies.state.features(),
+                        dependencies.clock,
+                        dependencies.clockChecked,
+                        topicResolver::lookupCount,
+                        dependencies.loops.timer("delayed-messages")));
+        dueMessages = Optional.of(due);
+        TransactionCheckScheduler transactionChecks = lifecycle.add(
+                "transaction checks",
+                new TransactionCheckScheduler(
+                        dependencies.group,
+                        leadership,
+                        dependencies.state.pending(),
+                        bodies,
+                        dependencies.state.topics(),
+                        new DeliveredMessageEncoder(dependencies.group),
+                        checkEncoder,
+                        dependencies.memory.of(LeaderMemoryBudget.Use.PRODUCER_QUESTIONS),
+                        dependencies.clock,
+                        dependencies.loops.timer("transaction-checks")));
+        questions.accept(transactionChecks);
+        return transactionChecks;
+    }
+
+    /**
+     * Runs the periodic checks: feature level, group expiry, due deletions and consumer records. The maintenance thread
+     * calls this twice a second.
+     *
+     * @param featureLevel asks another replica for its feature level
+     */
+    public void runChecks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
+        upgrade.rise().check(featureLevel);
+        groupExpiry.check();
+        deletionsDue.check();
+        if (leadership.view().self()) {
+            offsetConsumers.record();
+            consumerRecorder.flush();
+        }
+    }
+
+    /** Delegates to {@link DelayedMessageScheduler#deliverDue}. Requires an earlier call of {@link #begin}. */
+    public boolean deliverDue(Instant time) {
+        return dueMessages.orElseThrow().deliverDue(time);
+    }
+
+    public Publisher publisher() {
+        return publisher;
+    }
+
+    public BatchPublisher batchPublisher() {
+        return batchPublisher;
+    }
+
+    public AtomicPublisher atomicPublisher() {
+        return atomicPublisher;
+    }
+
+    public DelayedRecallApi delayedMessages() {
+        return delayedMessages;
+    }
+
+    public ReceiveAndAckApi leases() {
+        return service.leases();
+    }
+
+    public PullByOffsetApi reads() {
+        return service.reads();
+    }
+
+    public ConsumerOffsetApi offsets() {
+        return service.offsets();
+    }
+
+    public EndTransactionApi transactions() {
+        return transactions;
+    }
+
+    public MessageLog log() {
+        return dependencies.log;
+    }
+
+    public ReplicatedState state() {
+        return dependencies.state;
+    }
+
+    public MonotonicScheduler timers() {
+        return dependencies.timers;
+    }
+
+    /** Returns the memory budget for responses, which all client reads share. */
+    public ByteBudget responseBudget() {
+        return dependencies.responseBudget;
+    }
+
+    public TopicDefaults topicDefaults() {
+        return dependencies.topicDefaults;
+    }
+
+    public CommandProposer proposals() {
+        return proposer;
+    }
+
+    public LeadershipTracker leadership() {
+        return leadership;
+    }
+
+    /** Returns the topic and permission checks, which also work on a follower. */
+    public TopicAccessChecker uses() {
+        return uses;
+    }
+
+    public ClientRegistry clients() {
+        return clients;
+    }
+
+    public ConsumeService consuming() {
+        return service;
+    }
+
+    public QueueAssignmentApi assignments() {
+        return (context, request, completion) -> {
+            sharedQueues.assign(context, request, completion);
+            service.subscribed(request.group(), request.topic());
+        };
+    }
+
+    public BatchLocatorApi batchReads() {
+        return new BatchReadService(service, dependencies.state.queues(), clients);
+    }
+
+    /** Returns the name of the broker group. */
+    public String group() {
+        return dependencies.group;
+    }
+
+    public InstantSource clock() {
+        return dependencies.clock;
+    }
+
+    /** Returns the membership of remoting consumers. Joining also records the consumer and its subscriptions. */
+    public GroupMembershipApi members() {
+        return (context, request, completion) -> {
+            String group = request.group();
+            // The call checks the caller's permissions, and throws if one is missing.
+            members.watch(
+                    context,
+                    request,
+                    completion,
+                    () -> offsetConsumers.remotingConsumerAdmitted(context, group, request.mode()));
+            request.topics().forEach(topic -> service.subscribed(group, topic));
+        };
+    }
+
+    public QueueLockApi queueLocks() {
+        return queueLocks;
+    }
+
+    public TopicCreator ensureTopic() {
+        return ensureTopic;
+    }
+
+    public DeadLetterWriteApi deadLetters() {
+        return deadLetters;
+    }
+
+    /** Returns the consumer groups that currently have remoting consumers. */
+    public RemotingGroupRegistry remotingGroups() {
+        return members.published();
+    }
+
+    public ConsumerMetadataReplicator consumerRecorder() {
+        return consumerRecorder;
+    }
+
+    public NoEffectCommandExplainer offsetConsumers() {
+        return offsetConsumers;
+    }
+
+    /** Resets offsets with {@link ConsumeService#seek}, and notifies the group's remoting consumers. */
+    public void seek(
+            String group, int topicId, ResetMode mode, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
+        service.seek(group, topicId, mode, offsets, outcome -> {
+            if (outcome.isDone()) {
+                offsets.keySet().forEach(queueId -> remotingGroups().reset(new GroupQueueKey(group, topicId, queueId)));
+                dependencies
+                        .state
+                        .topics()
+                        .topic(topicId)
+                        .ifPresent(topic -> members.offsetsReset(group, topic.name(), offsets));
+            }
+            answer.accept(outcome);
+        });
+    }
+
+    /** Returns the reader of pending messages, which also works on a follower. */
+    public PendingMessageReader bodies() {
+        return bodies;
+    }
+
+    public LogRetention retention() {
+        return retention;
+    }
+
+    public UnreadDeletionMonitor deletedUnread() {
+        return deletedUnread;
+    }
+
+    public FeatureLevelComponents upgrade() {
+        return upgrade;
+    }
+
+    public TransactionResolver transactionEnds() {
+        return transactionEnds;
+    }
+}

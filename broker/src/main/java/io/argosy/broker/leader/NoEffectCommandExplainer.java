@@ -1,0 +1,221 @@
+package io.argosy.broker.leader;
+
+import static io.argosy.broker.leader.core.PerUserLruCache.keyOfUser;
+import static io.argosy.server.session.ClientKind.PULL_CONSUMER;
+import static java.util.Collections.emptySortedSet;
+
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.leader.core.PerUserLruCache;
+import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
+import io.argosy.broker.leader.session.ClientDescription;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.ConsumerMode;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Explains why an operator command would have no effect on the consumers that read by offset: pull consumers and all
+ * remoting consumers. Each explanation names an alternative that works. Valid on the leader; thread-safe. See
+ * docs/adr/0035.
+ */
+public final class NoEffectCommandExplainer {
+
+    private static final int CLIENTS_MAX = 50_000;
+
+    /** The maximum number of client IDs listed in one error message. */
+    private static final int NAMED_MAX = 3;
+
+    /** The type of a remoting consumer. Only a push consumer follows an offset reset while it runs. */
+    private enum Kind {
+        PUSH,
+        PULL,
+        BROADCAST
+    }
+
+    /**
+     * The type that a remoting consumer declared when it joined its group.
+     *
+     * @param sequence increases with each join, so that the latest one wins if several users have used the same group
+     *     and client ID
+     */
+    private record Admission(Kind kind, long sequence) {}
+
+    private final ClientRegistry clients;
+    private final RemotingGroupRegistry remoting;
+    private final ConsumerGroupTable applied;
+    private final ConsumeModeTracker recorded;
+
+    /** The consumer types, keyed by user, consumer group and client ID. */
+    private final PerUserLruCache<Admission> kinds = new PerUserLruCache<>(CLIENTS_MAX);
+
+    private final AtomicLong admissions = new AtomicLong();
+
+    NoEffectCommandExplainer(
+            ClientRegistry clients,
+            RemotingGroupRegistry remoting,
+            ConsumerGroupTable applied,
+            ConsumeModeTracker recorded) {
+        this.clients = clients;
+        this.remoting = remoting;
+        this.applied = applied;
+        this.recorded = recorded;
+    }
+
+    public void remotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
+        String user = caller.identity().user();
+        Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
+        kinds.put(keyOfUser(user, group, caller.clientId()), new Admission(kind, admissions.incrementAndGet()));
+        recorded.setBroadcasts(user, group, kind == Kind.BROADCAST);
+        recorded.connected(user, group);
+    }
+
+    /**
+     * Updates the replicated records of which consumer groups broadcast or have connected consumers, based on the
+     * clients that are connected now.
+     */
+    void record() {
+        Set<String> remotingGroups = remoting.names();
+        Map<String, String> byOffset = new HashMap<>(clients.usersByGroup((type, program) -> type == PULL_CONSUMER));
+        remotingGroups.forEach(group -> remoting.user(group).ifPresent(user -> byOffset.put(group, user)));
+        recorded.onlyConnected(byOffset);
+        clients.usersByGroup((type, program) -> type != PULL_CONSUMER || program.isArgosy())
+                .forEach((group, user) -> {
+                    if (!remotingGroups.contains(group)) {
+                        recorded.setBroadcasts(user, group, false);
+                    }
+                });
+    }
+
+    /**
+     * Returns whether the group's most recent consumer uses broadcast mode. This flag may be all that the broker stores
+     * about such a group.
+     */
+    public boolean isRecordedAsBroadcast(String group) {
+        return recorded.broadcasts(group);
+    }
+
+    /**
+     * Discards the records of a deleted consumer group, because a new group of the same name may have other consumer
+     * types.
+     */
+    public void groupDeleted(String group) {
+        recorded.forget(group);
+    }
+
+    /**
+     * Returns whether the group has no connected consumers and no offsets in the topic. Such a group may be a broadcast
+     * group, because broadcast consumers store no offsets on the broker.
+     */
+    public boolean areUnknown(String group, TopicView topic) {
+        return !applied.hasProgress(group, topic.topicId())
+                && clients.clientsOf(group).isEmpty();
+    }
+
+    /**
+     * Returns an explanation if the leader has just changed and the group's consumers may still be reconnecting; empty
+     * if this leader knows all of them.
+     */
+    public Optional<String> failoverProblem(String group) {
+        return recorded.reconnectTimeLeft(group)
+                .map(left -> "the leader has just changed, and pull or RocketMQ remoting consumers of group " + group
+                        + " may still be reconnecting: run this command again in " + (left.toSeconds() + 1)
+                        + " seconds");
+    }
+
+    /** Returns why an offset reset would not move the group's consumers; empty if it would. */
+    public Optional<String> seekProblem(String group, TopicView topic) {
+        Set<String> connected = connected(group, topic, applied.hasProgress(group, topic.topicId()));
+        if (broadcasts(group, connected)) {
+            return Optional.of(broadcastProblem(group));
+        }
+        List<String> pulling = clients.list("", Integer.MAX_VALUE, group).stream()
+                .filter(client -> connected.contains(client.clientId()) && pulls(client))
+                .map(ClientDescription::clientId)
+                .limit(NAMED_MAX)
+                .toList();
+        return pulling.isEmpty()
+                ? failoverProblem(group)
+                : Optional.of("pull consumers of group " + group + " are connected (" + String.join(", ", pulling)
+                        + ") and would overwrite the new offsets: stop them, run this command again and restart them,"
+                        + " or call seek() in the application. A killed consumer is considered connected for up to 2"
+                        + " minutes");
+    }
+
+    /** Returns why the group would still receive a message that is moved to its dead-letter queue; empty if not. */
+    public Optional<String> moveProblem(String group, TopicView topic, int queueId, long offset) {
+        Set<String> connected = connected(group, topic, false);
+        if (broadcasts(group, connected)) {
+            return Optional.of(broadcastProblem(group));
+        }
+        if (connected.isEmpty() && !commitsOffsets(group, topic, queueId)) {
+            return failoverProblem(group);
+        }
+        return Optional.of("consumer group " + group + " has pull or RocketMQ remoting consumers, which would still"
+                + " receive the message. To skip it and all earlier messages of its queue, run 'argosy group seek "
+                + group + ' ' + topic.name() + " --queue " + queueId + " --to-offset " + (offset + 1) + "'");
+    }
+
+    /** Returns why the group's consumers would ignore its starting position; empty if they would not. */
+    public Optional<String> startProblem(String group) {
+        return recorded.broadcasts(group)
+                ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
+                        + " setConsumeFromWhere() in the application" + noLongerBroadcasts(group))
+                : Optional.empty();
+    }
+
+    private static String broadcastProblem(String group) {
+        return "consumer group " + group + " has broadcast consumers, which store their offsets locally: stop each"
+                + " consumer, edit or delete its offsets.json under ~/.rocketmq_offsets, and restart it"
+                + noLongerBroadcasts(group);
+    }
+
+    private static String noLongerBroadcasts(String group) {
+        return ". If the consumer group no longer broadcasts, first start one of its new consumers, or delete it with"
+                + " 'argosy group delete " + group + "'";
+    }
+
+    /**
+     * Returns the group's connected consumers that read the topic by offset.
+     *
+     * @param includeUndeclared whether to include consumers that assign queues themselves, and thus may not report
+     *     their topics
+     */
+    private Set<String> connected(String group, TopicView topic, boolean includeUndeclared) {
+        return clients.pulling(topic.name(), any -> includeUndeclared).getOrDefault(group, emptySortedSet());
+    }
+
+    private boolean broadcasts(String group, Set<String> connected) {
+        return connected.isEmpty()
+                ? recorded.broadcasts(group)
+                : connected.stream().anyMatch(client -> kind(group, client) == Kind.BROADCAST);
+    }
+
+    private boolean pulls(ClientDescription client) {
+        return client.program().isArgosy() || kind(client.group(), client.clientId()) == Kind.PULL;
+    }
+
+    private Kind kind(String group, String clientId) {
+        return kinds.getOfAllUsers(PerUserLruCache.key(group, clientId).digest()).stream()
+                .max(Comparator.comparingLong(Admission::sequence))
+                .map(Admission::kind)
+                .orElse(Kind.PUSH);
+    }
+
+    /** Returns whether the group's stored progress comes from offset commits, and not from acknowledgements. */
+    private boolean commitsOffsets(String group, TopicView topic, int queueId) {
+        Map<Integer, QueueProgress> queues = applied.copyOf(group, topic.topicId());
+        QueueProgress queue = queues.get(queueId);
+        return (!queues.isEmpty() && queues.values().stream().noneMatch(QueueProgress::opened))
+                || (queue != null
+                        && queue.followsCommits()
+                        && queue.pullOffset().orElse(0) > queue.base());
+    }
+}

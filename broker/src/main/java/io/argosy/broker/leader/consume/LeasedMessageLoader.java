@@ -1,0 +1,103 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.leader.leases.LeasedBatch;
+import io.argosy.broker.leader.leases.LeasedBatch.LeasedRange;
+import io.argosy.broker.leader.leases.QueueMessageSource;
+import io.argosy.broker.state.queue.StoredMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Loads the messages of a {@link LeasedBatch} from the log, as many as fit in one response. Used by one thread at a time.
+ */
+final class LeasedMessageLoader {
+
+    /**
+     * The size above which a message is sent in a response of its own. The Node.js client, and the Go client up to
+     * 5.1.2, accept at most 4 MiB and discard the whole response if one message is larger. The server adds less than 1
+     * KiB to a message.
+     */
+    private static final int SHARED_BYTES_MAX = (4 << 20) - 1024;
+
+    private final QueueMessageSource queueMessages;
+    private final int topicId;
+    private final LeasedBatch batch;
+    private final ResponseMemoryReservation memory;
+    private final List<List<StoredMessage>> loaded = new ArrayList<>();
+    private long bytes;
+    private boolean foundNoMemory;
+
+    LeasedMessageLoader(
+            QueueMessageSource queueMessages, int topicId, LeasedBatch batch, ResponseMemoryReservation memory) {
+        this.queueMessages = queueMessages;
+        this.topicId = topicId;
+        this.batch = batch;
+        this.memory = memory;
+    }
+
+    /**
+     * Returns the messages that were loaded for one leased offset range (slice) of the batch, starting at the range's
+     * first offset.
+     */
+    List<StoredMessage> messages(int slice) {
+        return slice < loaded.size() ? loaded.get(slice) : List.of();
+    }
+
+    /** Returns all loaded messages. */
+    Stream<StoredMessage> all() {
+        return loaded.stream().flatMap(List::stream);
+    }
+
+    /** Returns whether there was no memory even for the first message. */
+    boolean foundNoMemory() {
+        return foundNoMemory;
+    }
+
+    /** Loads the messages one leased offset range at a time, so that loading can stop when the response is full. */
+    CompletableFuture<LeasedMessageLoader> load() {
+        int next = loaded.size();
+        if (next == batch.slices().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
+            return CompletableFuture.completedFuture(this);
+        }
+        LeasedRange slice = batch.slices().get(next);
+        return queueMessages
+                .read(topicId, slice.queue().ref.queueId(), slice.first(), slice.count(), memory.loadBytesMax() - bytes)
+                .thenCompose(messages -> {
+                    List<StoredMessage> own = messages.stream()
+                            .filter(message -> message.offset() < slice.first() + slice.count())
+                            .toList();
+                    boolean first = loaded.stream().allMatch(List::isEmpty);
+                    List<StoredMessage> together = together(own, first);
+                    long bytesNow = bytes
+                            + together.stream()
+                                    .mapToLong(message -> message.bytes().remaining())
+                                    .sum();
+                    if (!memory.growTo(bytesNow)) {
+                        foundNoMemory = first;
+                        return CompletableFuture.completedFuture(this);
+                    }
+                    bytes = bytesNow;
+                    loaded.add(together);
+                    if (together.size() < own.size() || together.stream().anyMatch(LeasedMessageLoader::isOversized)) {
+                        return CompletableFuture.completedFuture(this);
+                    }
+                    return load();
+                });
+    }
+
+    private static boolean isOversized(StoredMessage message) {
+        return message.bytes().remaining() > SHARED_BYTES_MAX;
+    }
+
+    /** Returns the longest prefix of the messages that can share a response. */
+    private static List<StoredMessage> together(List<StoredMessage> messages, boolean first) {
+        for (int i = 0; i < messages.size(); i++) {
+            if (isOversized(messages.get(i))) {
+                return messages.subList(0, first && i == 0 ? 1 : i);
+            }
+        }
+        return messages;
+    }
+}

@@ -1,0 +1,302 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.Completion;
+import io.argosy.broker.api.DeliveredMessage;
+import io.argosy.broker.api.EmptyResult;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.api.ReceiveAndAckApi;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.core.TopicAccessChecker.Use;
+import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveMode;
+import io.argosy.broker.leader.deadletter.DeadLetterMover.MoveRequest;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.leases.LeaderSubscriptions.ActiveSubscription;
+import io.argosy.broker.leader.leases.LeaseTable.HandleStatus;
+import io.argosy.broker.leader.leases.ReceiptHandle;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Implements {@link ReceiveAndAckApi}. A request is validated on the calling thread and executed on the event loop. It
+ * completes when its change is committed. {@link ReceiveOperation} handles a receive request.
+ */
+record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absentTopics) implements ReceiveAndAckApi {
+
+    /** How long a message stays leased while it is moved to the dead-letter queue. */
+    private static final long FORWARD_MILLIS = 60_000;
+
+    private static final String LOG_BUSY = "the log accepts no entries now";
+
+    private record Target(String group, TopicView topic) {}
+
+    /** @throws BrokerError if the caller may not acknowledge messages of the topic for the consumer group */
+    private Target authorize(CallContext context, GroupTopic source) {
+        consuming.watchQueues();
+        ConsumeValidator.clientId(context);
+        TopicAccessChecker uses = consuming.parts().uses();
+        return new Target(uses.group(context, source.group()), uses.get(context, Use.SETTLE, source.topic()));
+    }
+
+    @Override
+    public void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion) {
+        consuming.watchQueues();
+        try {
+            consuming.onLeaderLoop(completion, new ReceiveOperation(consuming, request, context, completion)::enter);
+        } catch (BrokerError error) {
+            String topic = request.source().topic();
+            if (error.code() != ErrorCode.TOPIC_NOT_FOUND || !absentTopics.mayAppear(topic)) {
+                completion.reject(error);
+                return;
+            }
+            EventLoop loop = consuming.loop();
+            long sinceNanos = loop.nanoTime();
+            long untilNanos = ConsumeValidator.pollUntilNanos(request.waitMax(), context, sinceNanos);
+            Runnable again = () ->
+                    receive(context.waited(context.waitedNanos() + loop.nanoTime() - sinceNanos), request, completion);
+            loop.execute(() -> absentTopics.await(
+                    topic, request.source().group(), consuming.parkingSlots(context), untilNanos, completion, again));
+        }
+    }
+
+    @Override
+    public void ack(CallContext context, GroupTopic source, List<String> handles, Completion<BitSet> completion) {
+        Target target = authorize(context, source);
+        if (handles.isEmpty()) {
+            throw new BrokerError(ErrorCode.BAD_REQUEST, "no entries to acknowledge");
+        }
+        enter(target, completion, room -> ack(handles, room, completion));
+    }
+
+    @Override
+    public void changeInvisibleDuration(CallContext context, VisibilityChange change, Completion<String> completion) {
+        Target target = authorize(context, change.source());
+        long invisibleMillis = ConsumeValidator.invisibleMillis(change.invisibleDuration(), 0);
+        enter(target, completion, room -> change(change, invisibleMillis, context, room, completion));
+    }
+
+    @Override
+    public void renew(CallContext context, GroupTopic source, List<String> handles, Completion<BitSet> completion) {
+        Target target = authorize(context, source);
+        int count = handles.size();
+        if (count == 0 || count > LeaseRenewalTerms.HANDLES_MAX) {
+            throw new BrokerError(
+                    ErrorCode.BAD_REQUEST,
+                    "a renewal must have 1 to " + LeaseRenewalTerms.HANDLES_MAX + " receipt handles, not " + count);
+        }
+        enter(target, completion, room -> renew(handles, context, room, completion));
+    }
+
+    private void renew(
+            List<String> handles, CallContext context, ActiveSubscription room, Completion<BitSet> completion) {
+        if (!consuming.policies().hasAckTimeouts()) {
+            completion.reject(
+                    ErrorCode.UNSUPPORTED, "leases last 3 hours and cannot be renewed below feature level 11");
+            return;
+        }
+        if (consuming.rejectIfOverloaded(completion)) {
+            return;
+        }
+        long now = consuming.nowMillis();
+        String holder = consuming.holder(context);
+        BitSet ended = new BitSet();
+        for (int i = 0; i < handles.size(); i++) {
+            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consuming.brokerGroup());
+            if (handle.isEmpty() || !room.subscription.held.pushLeases.renew(handle.get(), holder, now)) {
+                ended.set(i);
+            }
+        }
+        room.wake();
+        complete(ended, completion);
+    }
+
+    /**
+     * Completes an acknowledgement or a renewal. If a receipt handle was invalid, the leadership is confirmed first. A
+     * deposed leader may consider a handle invalid because of a change that is never replicated, and the consumer would
+     * then wrongly drop the message.
+     */
+    private void complete(BitSet invalid, Completion<BitSet> completion) {
+        Runnable respond = () -> completion.complete(invalid);
+        onceStored(invalid.isEmpty() ? respond : () -> onceConfirmed(respond, completion), completion);
+    }
+
+    private void enter(Target target, PendingRequest completion, Consumer<ActiveSubscription> action) {
+        consuming.onLeaderLoop(
+                completion, () -> consuming.term().enter(target.group, target.topic, action, completion::notLeader));
+    }
+
+    private void ack(List<String> handles, ActiveSubscription room, Completion<BitSet> completion) {
+        if (consuming.rejectIfOverloaded(completion)) {
+            return;
+        }
+        BitSet invalid = new BitSet();
+        for (int i = 0; i < handles.size(); i++) {
+            Optional<ReceiptHandle> handle = ReceiptHandle.decode(handles.get(i), consuming.brokerGroup());
+            invalid.set(i, handle.isEmpty() || !ack(handle.get(), room));
+        }
+        room.wake();
+        complete(invalid, completion);
+    }
+
+    /** Returns whether the message is acknowledged. */
+    private boolean ack(ReceiptHandle handle, ActiveSubscription room) {
+        long now = consuming.nowMillis();
+        return switch (room.subscription.held.use(handle, now)) {
+            case VALID -> {
+                room.subscription.held.ack(handle);
+                yield true;
+            }
+            case ACKNOWLEDGED -> true;
+            case INVALID -> consuming.policies().hasAckTimeouts() && room.subscription.held.ackLate(handle, now);
+        };
+    }
+
+    private void change(
+            VisibilityChange change,
+            long invisibleMillis,
+            CallContext context,
+            ActiveSubscription room,
+            Completion<String> completion) {
+        if (consuming.rejectIfOverloaded(completion)) {
+            return;
+        }
+        long now = consuming.nowMillis();
+        Optional<ReceiptHandle> handle = ReceiptHandle.decode(change.receiptHandle(), consuming.brokerGroup())
+                .filter(known -> room.subscription.held.use(known, now) == HandleStatus.VALID);
+        if (handle.isEmpty()) {
+            room.wake();
+            rejectHandle(completion);
+            return;
+        }
+        ReceiptHandle changed = changed(handle.get(), invisibleMillis, change, context, room);
+        room.wake();
+        consuming.proposer().onCommit(outcome -> completeChange(outcome, changed, completion));
+    }
+
+    /**
+     * Rejects an invalid receipt handle once the pending changes are committed. The client drops the message on this
+     * error, so the handle must be invalid under any future leader too. It may be invalid only because of an
+     * uncommitted change by an earlier try of this request.
+     */
+    private void rejectHandle(PendingRequest completion) {
+        Runnable reject =
+                () -> completion.reject(ErrorCode.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired");
+        onceStored(() -> onceConfirmed(reject, completion), completion);
+    }
+
+    /**
+     * Responds once the pending changes are committed. The request must be idempotent, because it is retried at the
+     * next leader if the outcome is unknown.
+     */
+    private void onceStored(Runnable answer, PendingRequest completion) {
+        consuming.proposer().onCommit(outcome -> {
+            if (outcome.isDone()) {
+                answer.run();
+            } else if (outcome.isBusy()) {
+                completion.reject(ErrorCode.HA_NOT_AVAILABLE, LOG_BUSY);
+            } else {
+                completion.notLeader();
+            }
+        });
+    }
+
+    /**
+     * Responds once a quorum has confirmed the leadership, because a newer leader may have issued the receipt handle.
+     */
+    private void onceConfirmed(Runnable answer, PendingRequest completion) {
+        CompletableFuture<Void> unused = consuming.term().confirmation().whenComplete((done, failure) -> {
+            if (failure == null) {
+                answer.run();
+            } else {
+                completion.notLeader();
+            }
+        });
+    }
+
+    /**
+     * Applies a visibility change. From a push consumer, it is a negative acknowledgement. From a simple consumer, it
+     * only moves the end of the lease.
+     */
+    private ReceiptHandle changed(
+            ReceiptHandle handle,
+            long askedMillis,
+            VisibilityChange change,
+            CallContext context,
+            ActiveSubscription room) {
+        String failure = consuming.parts().attempts().failuresKept().getAsBoolean() ? change.failure() : "";
+        long now = consuming.nowMillis();
+        long nonce = consuming.term().nextNonce();
+        long invisibleMillis = askedMillis;
+        if (handle.autoRenew()) {
+            room.subscription.held.nacked(handle);
+            // The retry delay is skipped after the last attempt. It is also skipped while the group backs off, because
+            // the backoff already limits the delivery rate.
+            invisibleMillis = room.backoff.isActive() || room.subscription.held.isLast(handle)
+                    ? 0
+                    : consuming
+                            .policies()
+                            .delayMillis(room.key.group(), handle.attempt(), askedMillis, change.enforceBackoff());
+        }
+        return room.subscription.held.changeVisibility(
+                handle, consuming.holder(context), now + invisibleMillis, nonce, failure);
+    }
+
+    @Override
+    public void deadLetter(
+            CallContext context, GroupTopic source, String receiptHandle, Completion<EmptyResult> completion) {
+        Target target = authorize(context, source);
+        ReceiptHandle handle = ReceiptHandle.decode(receiptHandle, consuming.brokerGroup())
+                .orElseThrow(() -> new BrokerError(ErrorCode.INVALID_RECEIPT_HANDLE, "invalid receipt handle"));
+        if (!consuming.policies().limitsAttempts()) {
+            throw new BrokerError(
+                    ErrorCode.UNSUPPORTED,
+                    "dead-letter queues need a higher feature level: run 'argosy raft features' to see what"
+                            + " blocks the upgrade");
+        }
+        enter(target, completion, room -> {
+            long now = consuming.nowMillis();
+            if (room.subscription.held.use(handle, now) != HandleStatus.VALID) {
+                room.wake();
+                onceConfirmed(() -> completion.complete(EmptyResult.DONE), completion);
+                return;
+            }
+            // The handle stays valid, so the client can retry at the next leader.
+            Lease lease = room.subscription.held.keep(handle, consuming.holder(context), now + FORWARD_MILLIS);
+            GroupQueueKey queue = new GroupQueueKey(target.group, target.topic.topicId(), handle.queueId());
+            Consumer<String> done = problem -> {
+                if (room.closed()) {
+                    completion.notLeader();
+                } else {
+                    completion.complete(EmptyResult.DONE);
+                }
+            };
+            String reason = "given up by its consumer";
+            consuming
+                    .deadLetters()
+                    .add(new MoveRequest(room, queue, handle.offset(), lease, reason, MoveMode.THERE, done));
+        });
+    }
+
+    private void completeChange(Outcome<?> outcome, ReceiptHandle changed, Completion<String> completion) {
+        if (outcome.isDone()) {
+            completion.complete(changed.encode(consuming.brokerGroup()));
+        } else if (outcome instanceof Outcome.NotLeader) {
+            completion.notLeader();
+        } else {
+            // Fail the request instead of retrying it at the next leader. That leader might find the receipt handle
+            // already replaced by a new one, which no client has received.
+            completion.reject(
+                    ErrorCode.HA_NOT_AVAILABLE, outcome.isBusy() ? LOG_BUSY : "leadership changed, outcome unknown");
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.argosy.broker.leader.consume;
+
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.leader.leases.ConsumeConfig;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.server.listener.ByteBudget;
+import java.util.Optional;
+
+/**
+ * Reserves memory for the messages of one response. The memory is reserved before the messages are loaded and released
+ * when the response is passed to the transport, which accounts for it until the client has read it. Message sizes are
+ * unknown before loading, so the first reservation is small. Used by one thread at a time.
+ */
+final class ResponseMemoryReservation {
+
+    /** The error text for a request that obtains no memory. */
+    static final String EXHAUSTED =
+            "the memory for responses is exhausted by responses that clients have not read; try again";
+
+    /** The first reservation is the free memory divided by this number, because many responses load concurrently. */
+    private static final int FREE_PARTS = 16;
+
+    private final ByteBudget budget;
+
+    private long neededBytes;
+    private long takenBytes;
+    private Optional<EventLoop.Timer> timeout = Optional.empty();
+
+    ResponseMemoryReservation(ByteBudget budget) {
+        this.budget = budget;
+    }
+
+    /** Reserves memory. Returns false if none is available; the caller must then call {@link #await}. */
+    boolean reserve() {
+        if (takenBytes > 0) {
+            return true;
+        }
+        long bytes = neededBytes > 0 ? neededBytes : budget.share(ConsumeConfig.RESPONSE_BYTES_MAX, FREE_PARTS);
+        if (!budget.take(bytes)) {
+            // Try a smaller reservation, which suffices if the messages are small.
+            bytes = Math.min(bytes, ByteBudget.SMALL_BYTES_MAX);
+            if (neededBytes > 0 || !budget.take(bytes)) {
+                neededBytes = Math.max(neededBytes, bytes);
+                return false;
+            }
+        }
+        takenBytes = bytes;
+        return true;
+    }
+
+    /** Returns the number of bytes to load. Loading stops after the message that crosses this limit. */
+    long loadBytesMax() {
+        return takenBytes;
+    }
+
+    /**
+     * Grows the reservation to the loaded size. If that fails, the caller must discard the loaded messages, and
+     * {@link #await} waits for the full size.
+     */
+    boolean growTo(long loadedBytes) {
+        long more = loadedBytes - takenBytes;
+        if (more <= 0) {
+            return true;
+        }
+        if (!budget.take(more)) {
+            neededBytes = loadedBytes;
+            return false;
+        }
+        takenBytes = loadedBytes;
+        return true;
+    }
+
+    void release() {
+        if (takenBytes > 0) {
+            long bytes = takenBytes;
+            takenBytes = 0;
+            budget.release(bytes);
+        }
+    }
+
+    /**
+     * Waits until the memory for the response is reserved. This method and both callbacks run on the event loop.
+     *
+     * @param over runs instead of {@code taken} if the wait times out or the client cancels the request
+     */
+    void await(EventLoop loop, long untilNanos, PendingRequest completion, Runnable taken, Runnable over) {
+        long bytes = neededBytes;
+        ByteBudget.PendingReservation waiting = budget.await(
+                        bytes,
+                        () -> loop.execute(() -> {
+                            timeout.ifPresent(EventLoop.Timer::cancel);
+                            takenBytes = bytes;
+                            taken.run();
+                        }))
+                .orElseThrow();
+        Runnable giveUp = () -> {
+            if (waiting.cancel()) {
+                over.run();
+            }
+        };
+        timeout = Optional.of(loop.at(untilNanos, giveUp));
+        completion.onCancel(() -> loop.execute(giveUp));
+    }
+}

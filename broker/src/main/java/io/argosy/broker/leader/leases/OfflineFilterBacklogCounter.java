@@ -1,0 +1,168 @@
+package io.argosy.broker.leader.leases;
+
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.QueueProgress;
+import io.argosy.broker.state.topic.TopicView;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts, for operators, the backlog of filters that no consumer currently uses. It reads this replica's applied state.
+ * Used by one thread at a time.
+ */
+public final class OfflineFilterBacklogCounter {
+
+    private static final Logger log = LoggerFactory.getLogger(OfflineFilterBacklogCounter.class);
+
+    /** The number of messages at which counting stops for one filter. */
+    private static final int COUNTED_MAX = 10_000;
+
+    /** Maximum number of scans per request, for all filters together. Each scan reads a few megabytes at most. */
+    private static final int SCANS_MAX = 64;
+
+    private static final int MATCHES_MAX = 1024;
+    private static final long BYTES_MAX = 4 << 20;
+
+    /** The running count for one filter in one topic, with the queues that remain to be scanned. */
+    private static final class FilterCount {
+        final TopicView topic;
+        final RetainedFilter kept;
+        final MessageFilter filter;
+        final Deque<Integer> queues = new ArrayDeque<>();
+        long from;
+        long messages;
+        boolean more;
+
+        FilterCount(TopicView topic, RetainedFilter kept, MessageFilter filter) {
+            this.topic = topic;
+            this.kept = kept;
+            this.filter = filter;
+        }
+    }
+
+    private final LeaseContext leases;
+    private final String group;
+    private final Consumer<List<OfflineFilterBacklog>> answer;
+    private final List<FilterCount> counts = new ArrayList<>();
+    private int scansLeft = SCANS_MAX;
+
+    private OfflineFilterBacklogCounter(
+            LeaseContext leases, String group, Consumer<List<OfflineFilterBacklog>> answer) {
+        this.leases = leases;
+        this.group = group;
+        this.answer = answer;
+    }
+
+    /**
+     * Counts the backlog of each filter that the group retains although no consumer uses it. Responds immediately if
+     * there is no such filter. Thread-safe.
+     */
+    public static void count(LeaseContext leases, String group, Consumer<List<OfflineFilterBacklog>> answer) {
+        OfflineFilterBacklogCounter kept = new OfflineFilterBacklogCounter(leases, group, answer);
+        for (TopicView topic : leases.topics().all()) {
+            kept.counts.addAll(find(leases, group, topic));
+        }
+        if (kept.counts.isEmpty()) {
+            answer.accept(List.of());
+        } else {
+            leases.workers().execute(() -> kept.countFrom(0));
+        }
+    }
+
+    /**
+     * Returns the number of filters that the group retains in the topic although no consumer uses them. Returns 0 while
+     * the consumers' filters are unknown, as after a leader change. Reads no messages. Thread-safe.
+     */
+    public static int filters(LeaseContext leases, String group, TopicView topic) {
+        int found = find(leases, group, topic).size();
+        return found > 0 && leases.liveness().filters(group, topic.name()).isPresent() ? found : 0;
+    }
+
+    private static List<FilterCount> find(LeaseContext leases, String group, TopicView topic) {
+        List<FilterCount> counts = new ArrayList<>();
+        List<RetainedFilter> stored = leases.applied().keptFilters(group, topic.topicId());
+        if (stored.isEmpty()) {
+            return counts;
+        }
+        Set<MessageFilter> present =
+                leases.liveness().filters(group, topic.name()).orElse(Set.of());
+        long keepMillis = leases.policies().keepFilters(group).toMillis();
+        long nowMillis = leases.clock().millis();
+        for (RetainedFilter kept : stored) {
+            OfflineFilterTracker.parse(kept)
+                    .filter(filter -> !present.contains(filter)
+                            && !OfflineFilterTracker.isExpired(kept.usedMillis(), nowMillis, keepMillis))
+                    .ifPresent(filter -> {
+                        FilterCount count = new FilterCount(topic, kept, filter);
+                        leases.applied().group(group).stream()
+                                .flatMap(view -> view.queues().stream())
+                                .filter(queue -> queue.topicId() == topic.topicId())
+                                .map(QueueView::queueId)
+                                .forEach(count.queues::add);
+                        counts.add(count);
+                    });
+        }
+        return counts;
+    }
+
+    private void countFrom(int at) {
+        if (at == counts.size()) {
+            answer.accept(counts.stream()
+                    .map(count -> new OfflineFilterBacklog(count.topic.name(), count.kept, count.messages, count.more))
+                    .toList());
+            return;
+        }
+        FilterCount count = counts.get(at);
+        Integer queueId = count.queues.peekFirst();
+        if (queueId == null) {
+            countFrom(at + 1);
+        } else if (scansLeft == 0 || count.messages >= COUNTED_MAX) {
+            count.more = true;
+            countFrom(at + 1);
+        } else {
+            scansLeft--;
+            scan(at, count, queueId);
+        }
+    }
+
+    private void scan(int at, FilterCount count, int queueId) {
+        int topicId = count.topic.topicId();
+        QueueProgress progress = leases.applied()
+                .copyOf(new GroupQueueKey(group, topicId, queueId))
+                .orElseGet(QueueProgress::new);
+        long end = leases.queueMessages().maxOffset(topicId, queueId);
+        CompletableFuture<?> unused = leases.scanner()
+                .scanQueue(
+                        topicId, queueId, count.filter, progress.nextUnacked(count.from), end, MATCHES_MAX, BYTES_MAX)
+                .whenComplete((sight, failure) -> {
+                    if (sight == null) {
+                        log.warn(
+                                "messages cannot be counted now topic={} queueId={}",
+                                count.topic.name(),
+                                queueId,
+                                failure);
+                        count.more = true;
+                    } else {
+                        count.messages += sight.matches().stream()
+                                .filter(message -> !progress.isAcked(message.offset()))
+                                .count();
+                        count.from = sight.end();
+                    }
+                    if (sight == null || sight.end() >= end) {
+                        count.queues.pollFirst();
+                        count.from = 0;
+                    }
+                    countFrom(at);
+                });
+    }
+}

@@ -1,0 +1,29 @@
+package io.argosy.broker.leader.remoting;
+
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import java.util.Optional;
+
+/** Maps the topics of this replica's applied state to the numbers that identify them in offset message IDs. */
+public record AppliedTopicNumbers(String brokerGroup, TopicCatalog topics, FeatureLevel features)
+        implements OffsetIdTopicNumbers {
+
+    @Override
+    public boolean areEnabled() {
+        return features.isOn(Feature.OFFSET_IDS_WITH_TOPIC);
+    }
+
+    @Override
+    public int numberOf(String topic) {
+        return topics.topic(topic)
+                .map(found -> OffsetIdTopicNumbers.number(brokerGroup, found.topicId()))
+                .orElse(UNKNOWN);
+    }
+
+    @Override
+    public Optional<String> topicOf(int number) {
+        return topics.topic(OffsetIdTopicNumbers.topicId(brokerGroup, number)).map(TopicView::name);
+    }
+}

@@ -1,0 +1,40 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.state.group.ConsumerGroupViews;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.queue.QueueIndex;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Finds the queues in which a trim would delete messages that were delivered to a consumer group but not acknowledged.
+ */
+record UnackedTrimLossFinder(ConsumerGroupViews groups, QueueIndex queues) {
+
+    private record Queue(int topicId, int queueId) {}
+
+    /**
+     * Finds the affected queues. May block on the state store.
+     *
+     * @param timeMillis the time of the trim, which also deletes messages that are past their topic's retention by then
+     * @return the first surviving offset of each queue that may have such messages below that offset
+     */
+    Map<GroupQueueKey, Long> deletedBy(long upToIndex, long timeMillis) {
+        Map<Queue, Long> staying = new HashMap<>();
+        Map<GroupQueueKey, Long> found = new HashMap<>();
+        for (String group : groups.groups()) {
+            for (QueueView view : groups.group(group).map(ConsumerGroupViews.GroupView::queues).stream()
+                    .flatMap(views -> views.stream().filter(queue -> queue.inFlight() > 0))
+                    .toList()) {
+                long stays = staying.computeIfAbsent(
+                        new Queue(view.topicId(), view.queueId()),
+                        queue -> queues.minOffsetAfterTrim(queue.topicId, queue.queueId, upToIndex, timeMillis));
+                if (stays > view.base()) {
+                    found.put(new GroupQueueKey(group, view.topicId(), view.queueId()), stays);
+                }
+            }
+        }
+        return found;
+    }
+}

@@ -1,0 +1,45 @@
+package io.argosy.broker.leader.timer;
+
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageReader;
+import io.argosy.broker.state.pending.PendingMessageReader.UnreadableException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Reads message bodies during one pass over pending messages. It remembers unreadable log entries, so that each is
+ * tried once instead of once per message. Not thread-safe.
+ */
+final class PendingMessageBodyReader {
+
+    private final PendingMessageReader bodies;
+    private final Map<Long, UnreadableException> failed = new LinkedHashMap<>();
+
+    PendingMessageBodyReader(PendingMessageReader bodies) {
+        this.bodies = bodies;
+    }
+
+    /** Loads the message like {@link PendingMessageReader#withBytes}, but fails immediately if its entry has already failed. */
+    Optional<PendingMessage> whole(PendingMessage message) {
+        UnreadableException before = failed.get(message.logIndex());
+        if (before != null && message.isInLog()) {
+            throw before;
+        }
+        try {
+            return bodies.withBytes(message);
+        } catch (UnreadableException e) {
+            failed.put(message.logIndex(), e);
+            throw e;
+        }
+    }
+
+    int failedEntries() {
+        return failed.size();
+    }
+
+    /** Returns the text of the first read failure, for logging. */
+    Optional<String> failure() {
+        return failed.values().stream().findFirst().map(e -> String.valueOf(e.getMessage()));
+    }
+}

@@ -1,0 +1,61 @@
+package io.argosy.broker.leader.upgrade;
+
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.CorruptEntryException;
+import io.argosy.raft.RaftNode.TrimmedException;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Tests whether the broker group held data before this process started, in which case a rollback to an older version
+ * must remain possible. A newly created group does not count, even if clients wrote to it before the first feature
+ * level check. Not thread-safe.
+ */
+public final class PreUpgradeDataCheck implements BooleanSupplier {
+
+    private static final int LOOK_BYTES = 64 << 10;
+
+    private final TopicCatalog topics;
+    private final MessageLog log;
+    private final long startedMillis;
+    private Optional<Boolean> found = Optional.empty();
+
+    /**
+     * Creates the check.
+     *
+     * @param startedMillis the start time of this process
+     */
+    public PreUpgradeDataCheck(TopicCatalog topics, MessageLog log, long startedMillis) {
+        this.topics = topics;
+        this.log = log;
+        this.startedMillis = startedMillis;
+    }
+
+    @Override
+    public boolean getAsBoolean() {
+        if (topics.all().isEmpty()) {
+            return false;
+        }
+        if (found.isEmpty()) {
+            found = Optional.of(beganBefore());
+        }
+        return found.get();
+    }
+
+    private boolean beganBefore() {
+        try {
+            for (LogEntry entry : log.readBlocking(1, LOOK_BYTES)) {
+                if (entry.type() == EntryType.COMMAND) {
+                    return Command.timestampMillisOf(entry.payload()) < startedMillis;
+                }
+            }
+            return true;
+        } catch (TrimmedException | CorruptEntryException e) {
+            return true; // The first entries are trimmed or unreadable, so assume that the group is old.
+        }
+    }
+}

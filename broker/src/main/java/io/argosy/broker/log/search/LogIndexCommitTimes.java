@@ -1,0 +1,98 @@
+package io.argosy.broker.log.search;
+
+import java.nio.ByteBuffer;
+import java.util.OptionalLong;
+
+/**
+ * Records when log entries were seen committed, as pairs of log index and time. When it is full, every second pair is
+ * dropped. Thread-safe.
+ */
+final class LogIndexCommitTimes {
+
+    private static final int MAX = 1024;
+
+    /** The encoded value of an unknown time. */
+    private static final long UNKNOWN = 0;
+
+    private final long[] indexes = new long[MAX];
+    private final long[] times = new long[MAX];
+    private int count;
+    /** The index up to which commit times are unknown. */
+    private long unknownUpTo;
+
+    /** Marks the commit times of the entries up to the index as unknown. */
+    synchronized void begin(long index) {
+        unknownUpTo = Math.max(unknownUpTo, index);
+    }
+
+    /**
+     * Records that all entries up to the index were committed by the given time. Indexes and times must not decrease.
+     */
+    synchronized void add(long index, long millis) {
+        if (count == MAX) {
+            for (int i = 1; i < MAX; i += 2) {
+                indexes[i / 2] = indexes[i];
+                times[i / 2] = times[i];
+            }
+            count = MAX / 2;
+        }
+        indexes[count] = index;
+        times[count] = millis;
+        count++;
+    }
+
+    /** Returns the earliest recorded time at which the entry was committed, or empty if there is none. */
+    synchronized OptionalLong of(long index) {
+        for (int i = 0; index > unknownUpTo && i < count; i++) {
+            if (indexes[i] >= index) {
+                return OptionalLong.of(times[i]);
+            }
+        }
+        return OptionalLong.empty();
+    }
+
+    /** Drops the recorded commit times up to the given log index. */
+    synchronized void forget(long upToIndex) {
+        begin(upToIndex);
+        int kept = 0;
+        for (int i = 0; i < count; i++) {
+            if (indexes[i] > upToIndex) {
+                indexes[kept] = indexes[i];
+                times[kept++] = times[i];
+            }
+        }
+        count = kept;
+    }
+
+    /** Serializes the (log index, commit time) samples that cover the entries in [fromIndex, toIndex]. */
+    synchronized ByteBuffer encode(long fromIndex, long toIndex) {
+        ByteBuffer bytes = ByteBuffer.allocate(16 * (count + 1));
+        boolean last = false;
+        if (unknownUpTo >= fromIndex) {
+            bytes.putLong(unknownUpTo).putLong(UNKNOWN);
+            last = unknownUpTo >= toIndex;
+        }
+        for (int i = 0; i < count && !last; i++) {
+            if (indexes[i] >= fromIndex && indexes[i] > unknownUpTo) {
+                bytes.putLong(indexes[i]).putLong(times[i]);
+                last = indexes[i] >= toIndex;
+            }
+        }
+        return bytes.flip();
+    }
+
+    /**
+     * Looks up an entry's commit time in serialized samples.
+     *
+     * @param bytes the output of {@link #encode}, from the buffer's position to its limit
+     */
+    static OptionalLong in(ByteBuffer bytes, long index) {
+        for (int at = bytes.position(); at + 16 <= bytes.limit(); at += 16) {
+            if (bytes.getLong(at) >= index) {
+                long millis = bytes.getLong(at + 8);
+                return millis == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(millis);
+            }
+        }
+        return OptionalLong.empty();
+    }
+}

@@ -1,0 +1,48 @@
+package io.argosy.broker.log.search;
+
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.pending.PendingMessage;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/**
+ * One occurrence of a message in a log entry. A message that was delayed or moved to a dead-letter queue occurs several
+ * times.
+ *
+ * @param ordinal the index of the message within its entry
+ * @param timestampMillis the entry's time, by the leader's clock
+ * @param topicId the destination topic
+ * @param until the condition that the message waits for; empty if it is enqueued immediately
+ * @param cause why the message is enqueued, if it was stored before or is part of an atomic send
+ * @param bytes the serialized {@code apache.rocketmq.v2.Message}
+ */
+record MessageLogOccurrence(
+        long logIndex,
+        long term,
+        int ordinal,
+        long timestampMillis,
+        int topicId,
+        int queueId,
+        Optional<PendingReleaseCondition> until,
+        Optional<ConditionalEnqueue.Cause> cause,
+        ByteBuffer bytes) {
+
+    /**
+     * Returns the ID (ticket) of the message while it waits as a delayed or half message. The ID encodes its position
+     * in the log.
+     */
+    long ticket() {
+        return PendingMessage.ticket(logIndex, ordinal);
+    }
+
+    /** Returns a copy without the message bytes, for callers that keep many occurrences in memory. */
+    MessageLogOccurrence withoutBytes() {
+        return new MessageLogOccurrence(
+                logIndex, term, ordinal, timestampMillis, topicId, queueId, until, cause, ByteBuffer.allocate(0));
+    }
+
+    SearchPosition position() {
+        return new SearchPosition(logIndex, ordinal);
+    }
+}

@@ -1,0 +1,83 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.session.ClientDescription;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.proto.v1.ClientEnd;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.proto.v1.ListClientsResponse;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Handles the admin request that lists clients. It runs on the leader, the only replica that knows all clients. */
+record ListClientsHandler(ClientRegistry clients) {
+
+    void list(ListClientsRequest request, AdminCall<ListClientsResponse> call) {
+
+        int size = AdminResponses.pageSize(request.getLimit());
+        AdminCaller operator = AdminCaller.current();
+        List<ClientDescription> found = seen(operator, request, size + 1);
+        var response =
+                ListClientsResponse.newBuilder().setStatus(AdminResponses.OK).setMore(found.size() > size);
+        found.stream().limit(size).map(client -> info(client, operator)).forEach(response::addClients);
+        call.respond(response.build());
+    }
+
+    /** Returns the clients that the caller may see: at least {@code count} of them, if that many exist. */
+    private List<ClientDescription> seen(AdminCaller operator, ListClientsRequest request, int count) {
+        List<ClientDescription> seen = new ArrayList<>();
+        String after = request.getAfter();
+        while (true) {
+            List<ClientDescription> next = clients.list(after, count, request.getGroup());
+            next.stream().filter(client -> sees(operator, client)).forEach(seen::add);
+            if (next.size() < count || seen.size() >= count) {
+                return seen;
+            }
+            after = next.get(next.size() - 1).clientId();
+        }
+    }
+
+    private static boolean sees(AdminCaller operator, ClientDescription client) {
+        return seesAll(operator)
+                || (client.group().isEmpty()
+                        ? client.topics().names().stream().anyMatch(operator::seesTopic)
+                        : operator.seesGroup(client.group()));
+    }
+
+    private static boolean seesAll(AdminCaller operator) {
+        return operator.may(Action.DESCRIBE, Resource.CLUSTER, "");
+    }
+
+    private static ClientInfo info(ClientDescription client, AdminCaller operator) {
+        // A caller who may describe a consumer group may also see which topics the group reads.
+        boolean whole = !client.group().isEmpty() || seesAll(operator);
+        ClientInfo.Builder info = ClientInfo.newBuilder()
+                .setClientId(client.clientId())
+                .setClientType(client.type().number())
+                .setGroup(client.group())
+                .addAllTopics(client.topics().names().stream()
+                        .filter(topic -> whole || operator.seesTopic(topic))
+                        .toList())
+                .setMoreTopics(client.topics().more())
+                .setLanguage(client.program().language())
+                .setVersion(client.program().version())
+                .setAddress(client.program().address())
+                .setNamespace(client.program().namespace())
+                .setUser(client.user())
+                .setReplicaId(client.replica())
+                .setSilentMillis(client.silent().toMillis())
+                .setEnd(
+                        switch (client.end()) {
+                            case NONE -> ClientEnd.CLIENT_END_NONE;
+                            case GOODBYE -> ClientEnd.CLIENT_END_GOODBYE;
+                            case SILENCE -> ClientEnd.CLIENT_END_SILENCE;
+                        })
+                .setLeftMillis(client.left().toMillis());
+        if (!client.group().isEmpty()) {
+            info.setTakenPerSecond(client.takenPerSecond());
+        }
+        return info.build();
+    }
+}

@@ -1,0 +1,65 @@
+package io.argosy.broker.protocol.admin;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Translates between the component names of {@code argosy raft log-level --of} and package names. */
+final class LoggerNameMapper {
+
+    /** The parents in which a component name is looked up, in this order. */
+    private static final List<String> PARENTS = List.of(
+            "io.argosy.broker.",
+            "io.argosy.broker.leader.",
+            "io.argosy.broker.state.",
+            "io.argosy.broker.protocol.",
+            "io.argosy.");
+
+    /** Component names of earlier versions, which operators' scripts may still use. */
+    private static final Map<String, List<String>> ALIASES = Map.ofEntries(
+            Map.entry("classic", List.of("leader.remoting")),
+            Map.entry("due", List.of("timer")),
+            Map.entry("leading", List.of("leader")),
+            Map.entry("letters", List.of("deadletter")),
+            Map.entry("query", List.of("log.search")),
+            Map.entry("replicated", List.of("state")),
+            Map.entry("rpc", List.of("protocol.rocketmq")),
+            Map.entry("waiting", List.of("pending")),
+            Map.entry("wire.classic", List.of("server.remoting", "protocol.remoting")),
+            Map.entry("wire.listener", List.of("server.listener")),
+            Map.entry("wire.onward", List.of("server.forwarding")),
+            Map.entry("wire.plane", List.of("server.rocketmq")),
+            Map.entry("wire.session", List.of("server.session")));
+
+    private static final String PACKAGE = "io\\.argosy(\\.[a-z]\\w*){1,3}";
+
+    private LoggerNameMapper() {}
+
+    /** Returns the packages of a component; empty if there is no such component. */
+    static List<String> packagesOf(String component) {
+        String name = component.replaceFirst("^broker\\.", "");
+        return ALIASES.getOrDefault(name, List.of(name)).stream()
+                .flatMap(part ->
+                        PARENTS.stream()
+                                .map(parent -> parent + part)
+                                .filter(LoggerNameMapper::exists)
+                                .findFirst()
+                                .stream())
+                .toList();
+    }
+
+    /** Returns the component names of those loggers that belong to a package, sorted. */
+    static List<String> namesOf(Stream<String> loggerNames) {
+        return loggerNames
+                .filter(name -> name.matches(PACKAGE))
+                .map(name -> name.replaceFirst("^io\\.argosy\\.(broker\\.)?", ""))
+                .sorted()
+                .toList();
+    }
+
+    /** Also finds a package that has no logger yet, because a follower has not loaded the leader's classes. */
+    private static boolean exists(String name) {
+        return name.matches(PACKAGE)
+                && LoggerNameMapper.class.getResource("/" + name.replace('.', '/') + "/package-info.class") != null;
+    }
+}

@@ -1,0 +1,92 @@
+package io.argosy.broker.protocol.admin;
+
+import static io.argosy.wire.name.ResourceNames.DEAD_LETTER_PREFIX;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/**
+ * Decides which parts of a message an admin caller may see. The describe permission on the topic reveals the message's
+ * location and history. The subscribe permission also reveals its body, keys and properties.
+ *
+ * <p>A deleted topic that can still be restored keeps the permissions of its name. The log can also hold messages of a
+ * topic that was deleted permanently. Such a topic has no name, so only superusers see its messages.
+ */
+record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
+
+    /** Returns whether the operator may know that the topic has a message. */
+    boolean sees(int topicId) {
+        return may(Action.DESCRIBE, topicId);
+    }
+
+    /** Returns whether the operator may read the content of the topic's messages. */
+    boolean reads(int topicId) {
+        return may(Action.SUBSCRIBE, topicId);
+    }
+
+    /** Returns the permission that an operator who {@link #sees} the topic lacks to read its messages. */
+    Optional<AccessPermission> toRead(int topicId) {
+        return operator.lacks(Action.SUBSCRIBE, Resource.TOPIC, storedName(topicId));
+    }
+
+    /** Returns the name of the topic for the audit log, even if it is deleted; empty if it is deleted permanently. */
+    String storedName(int topicId) {
+        return topics.stored(topicId).map(TopicView::name).orElse("");
+    }
+
+    /**
+     * Returns whether the operator may read consumers' failure reasons. A reason may quote the message and is also
+     * stored in the group's dead-letter queue, so both subscribe permissions are required.
+     */
+    boolean readsFailures(int topicId, String group) {
+        return reads(topicId) && operator.may(Action.SUBSCRIBE, Resource.TOPIC, DEAD_LETTER_PREFIX + group);
+    }
+
+    private boolean may(Action action, int topicId) {
+        String name = storedName(topicId);
+        return name.isEmpty() ? operator.isSuperuser() : operator.may(action, Resource.TOPIC, name);
+    }
+
+    /** Returns the serialized message, with its content removed if the caller may not read it. */
+    static ByteString shown(ByteBuffer message, boolean readable) {
+        if (readable) {
+            return ByteString.copyFrom(message.duplicate());
+        }
+        try {
+            return withoutContent(Message.parseFrom(message.duplicate())).toByteString();
+        } catch (InvalidProtocolBufferException e) {
+            // Hide a message that cannot be parsed. Only callers who may read its content get the raw bytes.
+            return ByteString.EMPTY;
+        }
+    }
+
+    /** Copies an explicit list of fields, so that fields added by later versions stay hidden. */
+    private static Message withoutContent(Message message) {
+        SystemProperties from = message.getSystemProperties();
+        SystemProperties.Builder kept = SystemProperties.newBuilder()
+                .setMessageId(from.getMessageId())
+                .setMessageType(from.getMessageType())
+                .setBornTimestamp(from.getBornTimestamp())
+                .setBornHost(from.getBornHost());
+        if (from.hasDeliveryTimestamp()) {
+            kept.setDeliveryTimestamp(from.getDeliveryTimestamp());
+        }
+        // Dead-letter listings show the message group, because messages are redriven in order within it.
+        if (from.hasMessageGroup()) {
+            kept.setMessageGroup(from.getMessageGroup());
+        }
+        return Message.newBuilder()
+                .setTopic(message.getTopic())
+                .setSystemProperties(kept)
+                .build();
+    }
+}

@@ -1,0 +1,195 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.BootstrapRequest;
+import io.argosy.proto.v1.BootstrapResponse;
+import io.argosy.proto.v1.Catchup;
+import io.argosy.proto.v1.DamageReport;
+import io.argosy.proto.v1.DeletedUnread;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.FlushMode;
+import io.argosy.proto.v1.FullTopic;
+import io.argosy.proto.v1.PeerProgress;
+import io.argosy.proto.v1.ScrubRequest;
+import io.argosy.proto.v1.ScrubResponse;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.ScrubStatus;
+import io.argosy.server.process.ServerVersion;
+import io.argosy.wire.route.DescribeClusterService;
+import java.time.InstantSource;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Handles the admin requests that address this replica itself: describe, bootstrap and scrub. */
+final class ReplicaAdminHandler {
+
+    private static final Logger log = LoggerFactory.getLogger(ReplicaAdminHandler.class);
+
+    private static final int LOSSES_MAX = 100;
+
+    private final AdminDependencies dependencies;
+    private final FeatureLevelCommands features;
+    private final InstantSource clock;
+    private final long startedMillis;
+
+    ReplicaAdminHandler(AdminDependencies dependencies, FeatureLevelCommands features, InstantSource clock) {
+        this.dependencies = dependencies;
+        this.features = features;
+        this.clock = clock;
+        this.startedMillis = clock.millis();
+    }
+
+    void bootstrap(BootstrapRequest request, AdminCall<BootstrapResponse> call) {
+        log.info("bootstrap requested group={}", dependencies.groupName());
+        var unused = dependencies.node().bootstrap().whenComplete((uuid, failure) -> {
+            if (failure == null) {
+                log.info("group created name={} uuid={}", dependencies.groupName(), uuid);
+                call.respond(BootstrapResponse.newBuilder()
+                        .setStatus(AdminResponses.OK)
+                        .setGroupUuid(DescribeClusterService.bytes(uuid))
+                        .build());
+            } else {
+                call.end(bootstrapFailure(AdminResponses.cause(failure)));
+            }
+        });
+    }
+
+    private AdminStatus bootstrapFailure(Throwable failure) {
+        if (failure instanceof RaftNode.BootstrapException) {
+            return AdminResponses.failedPrecondition(String.valueOf(failure.getMessage()));
+        }
+        log.error("bootstrap failed", failure);
+        return AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, failure + "; see the log of this replica");
+    }
+
+    void describeReplica(DescribeReplicaRequest request, AdminCall<DescribeReplicaResponse> call) {
+        RaftStatus status = dependencies.node().status();
+        DescribeReplicaResponse.Builder response = DescribeReplicaResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setGroupName(dependencies.groupName())
+                .setReplicaId(status.self().value())
+                .setStoreUuid(DescribeClusterService.bytes(status.storeUuid()))
+                .setRole(role(status))
+                .setTerm(status.term())
+                .setLeaderId(status.leader().map(ReplicaId::value).orElse(0))
+                .setFirstIndex(status.firstIndex())
+                .setLastIndex(status.lastIndex())
+                .setDurableIndex(status.durableIndex())
+                .setCommitIndex(status.commitIndex())
+                .setAppliedIndex(status.appliedIndex())
+                .setLogBytes(status.logBytes())
+                .setDiskState(status.failure().orElse(status.diskFull() ? "FULL" : status.diskSlow() ? "SLOW" : "OK"))
+                .setUptimeMillis(clock.millis() - startedMillis)
+                .setVersion(ServerVersion.current());
+        status.groupUuid().map(DescribeClusterService::bytes).ifPresent(response::setGroupUuid);
+        status.peers()
+                .forEach(peer -> response.addPeers(PeerProgress.newBuilder()
+                        .setReplicaId(peer.id().value())
+                        .setMatchIndex(peer.matchIndex())
+                        .setNextIndex(peer.nextIndex())
+                        .setInflightBytes(peer.inflightBytes())
+                        .setState(peer.state())
+                        .setReachable(peer.reachable())
+                        .setStanding(peer.standing().name())
+                        .setAppliedIndex(peer.appliedIndex())
+                        .setCaughtUp(peer.caughtUp())
+                        .setDiskSlow(peer.diskSlow())
+                        .setHollow(peer.hollow())
+                        .setSilent(peer.silent())
+                        .setSilentMillis(TimeUnit.NANOSECONDS.toMillis(peer.silentNanos()))
+                        .setNeverAnswered(!peer.answered())));
+        response.setHollow(status.backfilling());
+        status.catchup()
+                .ifPresent(catchup -> response.setCatchup(Catchup.newBuilder()
+                        .setWhat(catchup.what())
+                        .setFromReplica(catchup.from().value())
+                        .setDoneBytes(catchup.doneBytes())
+                        .setTotalBytes(catchup.totalBytes())));
+        status.handingOverTo().ifPresent(to -> response.setHandingOverTo(to.value()));
+        status.membership().ifPresent(membership -> {
+            membership.members().forEach(member -> response.addMembers(AdminResponses.info(member, membership)));
+            membership.retired().forEach(id -> response.addRetiredIds(id.value()));
+            response.setFlush(membership.isAsync() ? FlushMode.FLUSH_MODE_ASYNC : FlushMode.FLUSH_MODE_FSYNC);
+        });
+        status.damage()
+                .forEach(damage -> response.addDamage(DamageReport.newBuilder()
+                        .setFile(damage.file())
+                        .setFromIndex(damage.fromIndex())
+                        .setToIndex(damage.toIndex())
+                        .setDetail(damage.detail())));
+        response.addAllStopped(dependencies
+                .stops()
+                .known(id -> status.peers().stream()
+                        .anyMatch(peer -> peer.id().value() == id && peer.reachable() && !peer.silent())));
+        addUnread(response);
+        dependencies.more().accept(response);
+        features.describe(response);
+        call.respond(response.build());
+    }
+
+    /**
+     * Adds the messages that were deleted unread, and the topics that reject sends because they are full of unread
+     * messages.
+     */
+    private void addUnread(DescribeReplicaResponse.Builder response) {
+        dependencies.leading().deletedUnread().losses().stream()
+                .limit(LOSSES_MAX)
+                .forEach(loss -> response.addDeletedUnread(DeletedUnread.newBuilder()
+                        .setGroup(loss.group())
+                        .setTopic(loss.topic().name())
+                        .setMessages(loss.messages())));
+        dependencies
+                .leading()
+                .retention()
+                .fullTopics()
+                .forEach(full -> response.addFullTopics(
+                        FullTopic.newBuilder().setTopic(full.topic().name()).setGroup(full.group())));
+    }
+
+    private static String role(RaftStatus status) {
+        if (status.failure().isPresent()) {
+            return "FAILED";
+        }
+        if (status.groupUuid().isEmpty()) {
+            return "UNBORN";
+        }
+        if (!status.nonMember()) {
+            return status.role().name();
+        }
+        boolean learner = status.membership()
+                .flatMap(m -> m.learner(status.self()))
+                .filter(m -> m.isStore(status.storeUuid()))
+                .isPresent();
+        return learner ? "LEARNER" : "STRANGER";
+    }
+
+    void scrub(ScrubRequest request, AdminCall<ScrubResponse> call) {
+
+        if (request.getBegin() && request.getBytesPerSecond() < 0) {
+            call.end(AdminResponses.invalid("the scrub rate in bytes per second must be below " + Long.MAX_VALUE));
+            return;
+        }
+        // Read the status before starting: the caller waits until the number of finished scrubs exceeds this value.
+        ScrubStatus now = dependencies.node().scrubStatus();
+        if (request.getBegin()) {
+            log.info("scrub requested bytesPerSecond={}", request.getBytesPerSecond());
+            dependencies.node().scrub(request.getBytesPerSecond());
+        }
+        call.respond(ScrubResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setReplicaId(dependencies.node().status().self().value())
+                .setRunning(now.running())
+                .setFinished(now.finished())
+                .setDoneBytes(now.doneBytes())
+                .setTotalBytes(now.totalBytes())
+                .setDamaged(now.corrupt())
+                .setRepaired(now.repaired())
+                .addAllOpen(now.open())
+                .build());
+    }
+}

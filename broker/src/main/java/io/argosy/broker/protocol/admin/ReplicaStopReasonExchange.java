@@ -1,0 +1,91 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.proto.v1.StoppedReplica;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Exchanges stop reasons between replicas. A replica that stops itself sends its reason to the others, which show it to
+ * operators. Thread-safe.
+ */
+public final class ReplicaStopReasonExchange {
+
+    private static final Logger log = LoggerFactory.getLogger(ReplicaStopReasonExchange.class);
+
+    /** How long to wait for the other replicas. The process must exit even if none responds. */
+    private static final long TIMEOUT_MILLIS = 500;
+
+    /** How long a replica may still appear responsive after it has reported its stop. */
+    private static final long GRACE_MILLIS = 5_000;
+
+    private final InstantSource clock;
+    private final Map<Integer, ReceivedReport> heard = new ConcurrentHashMap<>();
+    private volatile Function<StoppedReplica, Future<?>> others = report -> {
+        throw new IllegalStateException("not connected yet");
+    };
+
+    private record ReceivedReport(StoppedReplica report, long atMillis) {}
+
+    public ReplicaStopReasonExchange(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /** Sets the function that sends a report to all other replicas and completes when all have responded. */
+    void setSender(Function<StoppedReplica, Future<?>> tellAll) {
+        others = tellAll;
+    }
+
+    /**
+     * Sends the stop reason to the other replicas and waits briefly. Never throws, because the caller is about to exit
+     * the process.
+     */
+    public void announce(int replicaId, int exitCode, String reason) {
+        try {
+            others.apply(StoppedReplica.newBuilder()
+                            .setReplicaId(replicaId)
+                            .setExitCode(exitCode)
+                            .setReason(reason)
+                            .build())
+                    .get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException | RuntimeException e) {
+            log.info("could not send the stop reason to all other replicas reason={}", e.toString());
+        }
+    }
+
+    void receive(StoppedReplica report) {
+        log.warn(
+                "a replica has stopped itself and must be restarted replica={} exitCode={} reason={}",
+                report.getReplicaId(),
+                report.getExitCode(),
+                report.getReason());
+        heard.put(report.getReplicaId(), new ReceivedReport(report, clock.millis()));
+    }
+
+    /**
+     * Returns the latest report of each replica that has not restarted since.
+     *
+     * @param answers tests whether the replica with the given ID is currently responsive
+     */
+    List<StoppedReplica> known(IntPredicate answers) {
+        long nowMillis = clock.millis();
+        heard.entrySet()
+                .removeIf(each -> nowMillis - each.getValue().atMillis > GRACE_MILLIS && answers.test(each.getKey()));
+        return heard.values().stream()
+                .map(each -> each.report.toBuilder()
+                        .setAgeMillis(Math.max(0, nowMillis - each.atMillis))
+                        .build())
+                .toList();
+    }
+}

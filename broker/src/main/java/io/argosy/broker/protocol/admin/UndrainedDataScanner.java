@@ -1,0 +1,176 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.session.GroupSubscriptions;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.DescribeLeftResponse;
+import io.argosy.proto.v1.HeldTopic;
+import io.argosy.proto.v1.Left;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * Scans this replica's applied state for the data that would be lost if the broker group were removed from the cluster.
+ */
+final class UndrainedDataScanner {
+    private final ReplicatedState state;
+    private final Map<String, GroupSubscriptions> readings;
+    private final DescribeLeftResponse.Builder found = DescribeLeftResponse.newBuilder();
+
+    private UndrainedDataScanner(ReplicatedState state, Map<String, GroupSubscriptions> readings) {
+        this.state = state;
+        this.readings = readings;
+    }
+
+    /**
+     * Runs one scan.
+     *
+     * @param readings the subscriptions of the consumer groups that have live consumers
+     * @param looksMax the maximum number of pending messages to inspect
+     */
+    static DescribeLeftResponse.Builder of(
+            ReplicatedState state, Map<String, GroupSubscriptions> readings, String brokerGroup, int looksMax) {
+        UndrainedDataScanner look = new UndrainedDataScanner(state, readings);
+        look.topics();
+        look.deletedTopics();
+        look.waiting(looksMax);
+        state.settings()
+                .current()
+                .filter(settings -> settings.version().home().equals(brokerGroup))
+                .ifPresent(home -> look.found.addLeft(left(Left.Kind.HOME)));
+        return look.found;
+    }
+
+    private static Left.Builder left(Left.Kind kind) {
+        return Left.newBuilder().setKind(kind);
+    }
+
+    private void topics() {
+        // The number of consumed messages, by topic ID and consumer group.
+        Map<Integer, SortedMap<String, Long>> done = new HashMap<>();
+        Map<Integer, long[]> stored = new HashMap<>();
+        List<TopicView> topics = state.topics().all();
+        topics.forEach(topic -> stored.put(topic.topicId(), stored(topic)));
+        for (String group : state.progress().groups()) {
+            List<QueueView> progress =
+                    state.progress().group(group).map(GroupView::queues).orElse(List.of());
+            if (!state.progress().settings(group).startsAtTheEnd()) {
+                GroupSubscriptions reading = readings.get(group);
+                if (reading != null) {
+                    topics.stream()
+                            .filter(topic -> reading.reads(topic.name()))
+                            .forEach(topic -> done.computeIfAbsent(topic.topicId(), first -> new TreeMap<>())
+                                    .put(group, 0L));
+                } else if (progress.isEmpty() && !group.startsWith(ResourceNames.REDRIVE_PREFIX)) {
+                    found.addUnstartedGroups(group);
+                }
+            }
+            for (QueueView queue : progress) {
+                long[] queues = stored.get(queue.topicId());
+                if (queues != null && queue.queueId() < queues.length) {
+                    done.computeIfAbsent(queue.topicId(), first -> new TreeMap<>())
+                            .merge(group, queues[queue.queueId()] - queue.lag(), Long::sum);
+                }
+            }
+        }
+        for (TopicView topic : topics) {
+            long messages = Arrays.stream(stored.getOrDefault(topic.topicId(), new long[0]))
+                    .sum();
+            topic(topic, messages, done.getOrDefault(topic.topicId(), new TreeMap<>()));
+        }
+    }
+
+    private void deletedTopics() {
+        state.topics()
+                .deleted()
+                .forEach(topic -> found.addDeletedTopics(HeldTopic.newBuilder()
+                        .setName(topic.name())
+                        .setMessages(Arrays.stream(stored(topic)).sum())));
+    }
+
+    /** Returns the number of retained messages in each queue of the topic. */
+    private long[] stored(TopicView topic) {
+        return IntStream.range(0, topic.queueCount())
+                .mapToLong(queueId -> {
+                    long first = state.queues().minOffset(topic.topicId(), queueId);
+                    return Math.max(0, state.queues().maxOffset(topic.topicId(), queueId) - first);
+                })
+                .toArray();
+    }
+
+    /**
+     * Adds the topic's unread messages to the result.
+     *
+     * @param done the consumed messages per consumer group; a queue that a group never read counts as unread
+     */
+    private void topic(TopicView topic, long messages, SortedMap<String, Long> done) {
+        String name = topic.name();
+        if (ResourceNames.isDlqTopic(name)) {
+            String group = name.substring(ResourceNames.DEAD_LETTER_PREFIX.length());
+            long sentBack = done.getOrDefault(ResourceNames.REDRIVE_PREFIX + group, 0L);
+            done.remove(ResourceNames.REDRIVE_PREFIX + group);
+            add(left(Left.Kind.LETTERS).setTopic(name).setGroup(group), messages - sentBack);
+        } else if (done.isEmpty()) {
+            add(left(Left.Kind.UNREAD).setTopic(name), messages);
+        }
+        done.forEach((group, read) -> add(left(Left.Kind.UNREAD).setTopic(name).setGroup(group), messages - read));
+        if (topic.isFifo()) {
+            found.addLeft(left(Left.Kind.FIFO_TOPIC).setTopic(name));
+        }
+        if (!ResourceNames.isDlqTopic(name) && !ResourceNames.isRetryTopic(name)) {
+            found.addTopics(
+                    HeldTopic.newBuilder().setName(name).setMessages(messages).addAllReaders(done.keySet()));
+        }
+    }
+
+    private void add(Left.Builder left, long count) {
+        if (count > 0) {
+            found.addLeft(left.setCount(count));
+        }
+    }
+
+    /**
+     * Counts delayed messages and open transactions. Those of deleted topics stay in the state until they are due, and
+     * are ignored.
+     */
+    private void waiting(int looksMax) {
+        long all = state.pending().totals().messages();
+        if (all == 0) {
+            return;
+        }
+        Left.Builder delayed = left(Left.Kind.DELAYED);
+        Left.Builder transactions = left(Left.Kind.TRANSACTIONS);
+        int[] looks = {0};
+        Predicate<PendingMessage> count = message -> {
+            if (message.isPending() && state.topics().topic(message.topicId()).isPresent()) {
+                if (message.state() == PendingMessage.State.HALF) {
+                    transactions.setCount(transactions.getCount() + 1);
+                } else {
+                    delayed.setCount(delayed.getCount() + 1)
+                            .setUntilMillis(Math.max(delayed.getUntilMillis(), message.dueMillis()));
+                }
+            }
+            return ++looks[0] < looksMax;
+        };
+        // Scan the pending messages that are stored in the log first, then those copied to the state store. In this
+        // order, a message that is copied during the scan is not missed.
+        state.pending().scanInLogBackwards(count);
+        if (looks[0] < looksMax) {
+            state.pending().scanOwnRows(0, Long.MAX_VALUE, true, count);
+        }
+        boolean more = looks[0] == looksMax;
+        add(transactions.setMore(more), transactions.getCount());
+        // Messages that were not inspected count as delayed messages, the more common kind.
+        add(delayed.setMore(more), more ? all - transactions.getCount() : delayed.getCount());
+    }
+}

@@ -1,0 +1,105 @@
+package io.argosy.broker.protocol.registration;
+
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides when a new broker group starts accepting clients. Without the cluster settings, it would enforce no
+ * permissions and know no namespaces. It therefore stays closed until it has copied the settings from another group, or
+ * learns from a group or name server that none exist. It also waits for consumer group settings while another group is
+ * serving them. Callable from any thread.
+ */
+public final class SettingsSyncStartupGate {
+
+    private static final Logger log = LoggerFactory.getLogger(SettingsSyncStartupGate.class);
+
+    /** The number of polls (30 seconds) after which a warning tells the operator what is missing. */
+    static final int POLLS_MAX = 60;
+
+    private final ClusterSettingsApplier settings;
+    private final TopicCatalog topics;
+    private final Supplier<Optional<List<BrokerGroup>>> others;
+    private final BooleanSupplier groupSettingsTaken;
+    private volatile boolean over;
+    private volatile boolean noneElsewhere;
+    private volatile boolean someElsewhere;
+    private int looks;
+
+    /**
+     * Creates the check that keeps a new broker group closed to clients until it has the cluster's settings.
+     *
+     * @param others the broker groups that may have settings; empty until a name server has responded
+     * @param groupSettingsTaken whether the group can stop waiting for consumer group settings; see
+     *     {@link TopicAndGroupSettingsSync#isSynced}
+     */
+    public SettingsSyncStartupGate(
+            ClusterSettingsApplier settings,
+            TopicCatalog topics,
+            Supplier<Optional<List<BrokerGroup>>> others,
+            BooleanSupplier groupSettingsTaken) {
+        this.groupSettingsTaken = groupSettingsTaken;
+        this.settings = settings;
+        this.topics = topics;
+        this.others = others;
+    }
+
+    /** Returns whether the group accepts clients. Once true, the result stays true. */
+    public boolean isOpen() {
+        // A group that has topics is not new.
+        if (!over && (topics.version() > 0 || (knowsUsers() && groupSettingsTaken.getAsBoolean()))) {
+            over = true;
+        }
+        return over;
+    }
+
+    private boolean knowsUsers() {
+        // The users are known if this group has the cluster settings, or if no other group has any. The list of other
+        // groups is empty if all groups of a cluster start together, or if name servers have dropped the others as
+        // permanently gone.
+        return settings.current().isPresent()
+                || noneElsewhere
+                || others.get().filter(List::isEmpty).isPresent();
+    }
+
+    /** Records whether another broker group reported that it has cluster settings. */
+    void onResponse(boolean hasSettings) {
+        if (hasSettings) {
+            someElsewhere = true;
+        } else {
+            noneElsewhere = true;
+        }
+    }
+
+    /** Logs a warning if the group stays closed for too long. Call it about twice a second, from one thread. */
+    void poll() {
+        if (!isOpen() && ++looks == POLLS_MAX) {
+            log.warn("{}", reason());
+        }
+    }
+
+    /**
+     * Returns why the group rejects clients and how to fix that. Empty if the group is open or the first 30 seconds
+     * have not passed.
+     */
+    public Optional<String> problem() {
+        return isOpen() || looks < POLLS_MAX ? Optional.empty() : Optional.of(reason());
+    }
+
+    private String reason() {
+        return someElsewhere
+                ? "this new broker group rejects clients because it could not copy the users and permissions"
+                        + " of the cluster; run 'argosy raft features' to check that its feature level supports them"
+                : "this new broker group rejects clients because no other broker group has reported whether"
+                        + " the cluster has users and permissions. Make the admin ports of all brokers reachable"
+                        + " from each other (admin.host defaults to 127.0.0.1), or open this broker group to all"
+                        + " clients with 'argosy topic create NAME --broker-group GROUP --endpoints HOST:PORT',"
+                        + " using its name and the client address of this broker";
+    }
+}

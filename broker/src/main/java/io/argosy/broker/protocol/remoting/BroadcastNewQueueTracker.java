@@ -1,0 +1,77 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.proto.v1.ConsumerMode;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.ToIntFunction;
+
+/**
+ * The queues that were added while one broadcast consumer was connected, and that it has not pulled yet. Such a consumer
+ * stores its own offsets, and by default starts a queue at the maximum offset that the broker reports. For an added
+ * queue the broker reports the minimum offset instead, so that the consumer does not skip the messages that arrived
+ * before its route refresh. Thread-safe.
+ */
+final class BroadcastNewQueueTracker {
+
+    /**
+     * How long an added queue is tracked: ten route refreshes of the client. If the consumer has not pulled the queue
+     * on this connection by then, it pulls the queue from another replica.
+     */
+    static final Duration RETENTION = Duration.ofMinutes(5);
+
+    private static final class Topic {
+        /** The queues below this ID are not new to the consumer. */
+        int knownCount;
+
+        int currentCount;
+        long changedMillis;
+        final BitSet pulled = new BitSet(0);
+
+        Topic(int count) {
+            knownCount = count;
+            currentCount = count;
+        }
+    }
+
+    private final InstantSource clock;
+
+    /** Guarded by this, because heartbeats and pulls are handled on different threads. */
+    private final Map<String, Topic> topics = new HashMap<>();
+
+    BroadcastNewQueueTracker(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /** @param queueCount returns the number of queues of a topic in this broker group; 0 if it has none */
+    synchronized void heartbeat(ConsumerMode mode, Set<String> subscribed, ToIntFunction<String> queueCount) {
+        Set<String> tracked = mode.getBroadcasting() && ConsumerModeCodec.startsAtEnd(mode) ? subscribed : Set.of();
+        topics.keySet().retainAll(tracked);
+        long nowMillis = clock.millis();
+        for (String name : tracked) {
+            int count = queueCount.applyAsInt(name);
+            Topic topic = topics.computeIfAbsent(name, first -> new Topic(count));
+            if (count != topic.currentCount) {
+                topic.currentCount = count;
+                topic.changedMillis = nowMillis;
+            } else if (count != topic.knownCount && nowMillis - topic.changedMillis >= RETENTION.toMillis()) {
+                topics.put(name, new Topic(count));
+            }
+        }
+    }
+
+    synchronized void pulled(String name, int queueId, ToIntFunction<String> queueCount) {
+        Topic topic = topics.get(name);
+        if (topic != null && queueId >= topic.knownCount && queueId < queueCount.applyAsInt(name)) {
+            topic.pulled.set(queueId);
+        }
+    }
+
+    synchronized boolean contains(String name, int queueId) {
+        Topic topic = topics.get(name);
+        return topic != null && queueId >= topic.knownCount && !topic.pulled.get(queueId);
+    }
+}

@@ -1,0 +1,246 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.DeadLetterWriteApi.CopyRequest;
+import io.argosy.broker.api.QueueName;
+import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v1.ClassicProperty;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.wire.name.MessageAttributeRules;
+import io.argosy.wire.name.ResourceNames;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Handles messages that a remoting consumer failed to process. The consumer commits past such a message, so a delayed
+ * copy is stored in the retry topic of its group. After the last attempt, the copy goes to the dead-letter queue.
+ */
+record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier senders) {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** The default number of retries in RocketMQ's clients. */
+    private static final int RETRIES = 16;
+
+    /** The delay level of the first retry. */
+    private static final int FIRST_LEVEL = 3;
+
+    void sendBack(RemotingRequest request) {
+        String group = request.text("group");
+        long position = request.number("offset");
+        // Prefer the position to the request's originTopic, which is unreliable: the client reads it from the message
+        // after the application's listener, which may change it, has run.
+        String named = MessageQueuePosition.decode(position).retry()
+                ? ResourceNames.RETRY_PREFIX + group
+                : request.textOr("originTopic", "");
+        OffsetMessageIds.Location location =
+                ids.locate(request, position, named).orElseThrow(ConsumerSendBackHandler::notStored);
+        PullAndOffsetHandler.readOne(request, group, location.topic(), location.place(), found -> {
+            Message message = found.filter(read -> isRequested(request, position, location.place(), read))
+                    .orElseThrow(ConsumerSendBackHandler::notStored);
+            request.next(() -> scheduleRetry(request, group, location, message));
+        });
+    }
+
+    /**
+     * Returns the error for a failed message that cannot be found. After this error, a Java client sends a copy to the
+     * retry topic itself, and other clients retry the message locally.
+     */
+    private static RemotingResponseCode.RejectedException notStored() {
+        return new RemotingResponseCode.RejectedException(
+                RemotingResponseCode.ERROR, "the message is no longer stored, or is not in that topic");
+    }
+
+    /**
+     * Returns whether the stored message is the one that the consumer failed to process. If the position does not
+     * include the topic, the lookup uses the topic in the request. It then finds a different message if the
+     * application's listener has changed that topic.
+     */
+    private static boolean isRequested(
+            RemotingRequest request, long position, MessageQueuePosition place, Message read) {
+        String id = request.textOr("originMsgId", "");
+        return read.getSystemProperties().getQueueOffset() == place.offset()
+                && (OffsetMessageIds.isComplete(position)
+                        || id.isEmpty()
+                        || id.equals(read.getSystemProperties().getMessageId())
+                        || OffsetMessageIds.Id.parse(id)
+                                .filter(offsetId -> offsetId.position() == position)
+                                .isPresent());
+    }
+
+    /**
+     * Handles a failed message that a consumer has itself sent to its retry topic: if the message has no attempts left,
+     * stores it in the dead-letter queue instead. Orderly Java consumers always retry in this way, and concurrent
+     * consumers do so if their send-back request fails.
+     *
+     * @return whether the request is handled; if not, the message is stored like any other
+     */
+    boolean deadLetterIfExhausted(
+            RemotingRequest request, RemotingMessageCodec.SentMessage sent, long retriesMax, Message message) {
+        if (!RemotingMessageCodec.isRetry(sent.topic())) {
+            return false;
+        }
+        long attempts = failedAttempts(sent);
+        if (attempts <= retriesMax) {
+            return false;
+        }
+        String group = sent.topic().substring(ResourceNames.RETRY_PREFIX.length());
+        deadLetter(request, group, sent.topic(), message, (int) attempts, lastAttemptFailed(attempts));
+        return true;
+    }
+
+    /**
+     * Returns how many delivery attempts of the message have failed. Orderly Java consumers before 5.1.1 do not count
+     * the attempt that has just failed, so 1 is added for them. The delay level identifies these consumers, because all
+     * versions compute it from the count before that attempt.
+     */
+    private static long failedAttempts(RemotingMessageCodec.SentMessage copy) {
+        long count = copy.reconsumeTimes();
+        boolean lacksLast =
+                Long.toString(FIRST_LEVEL + count).equals(copy.properties().get(RemotingProperties.DELAY));
+        return lacksLast ? count + 1 : count;
+    }
+
+    private void scheduleRetry(
+            RemotingRequest request, String group, OffsetMessageIds.Location location, Message message) {
+        ClassicPart own = withOrigin(RemotingMessageProperties.of(message), location);
+        int level = (int) request.numberOr("delayLevel", 0);
+        Optional<GroupRetrySettings> rules = RemotingClientSessions.of(request).rules(group);
+        long asked = request.numberOr("maxReconsumeTimes", -1);
+        long retries = rules.flatMap(GroupRetrySettings::retries).orElse((int) (asked < 0 ? RETRIES : asked));
+        ClassicPart.Builder part = own.toBuilder().setReconsumeTimes(own.getReconsumeTimes() + 1);
+        addOnce(
+                part,
+                RemotingProperties.ORIGIN_ID,
+                message.getSystemProperties().getMessageId());
+        if (level < 0 || own.getReconsumeTimes() >= retries) {
+            int attempts = part.getReconsumeTimes();
+            String reason = level < 0 ? "its consumer did not want it again" : lastAttemptFailed(attempts);
+            Message last = RemotingMessageProperties.set(message.toBuilder(), part.build())
+                    .build();
+            deadLetter(request, group, location.topic(), last, attempts, reason);
+            return;
+        }
+        long delayMillis = level > 0
+                ? RemotingMessageCodec.levelMillis(level)
+                : rules.flatMap(known -> known.delayMillis(own.getReconsumeTimes()))
+                        .orElse(RemotingMessageCodec.levelMillis(FIRST_LEVEL + own.getReconsumeTimes()));
+        SendRequestBuilder send = new SendRequestBuilder();
+        send.add(copy(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis));
+        RemotingApiCall call = new RemotingApiCall(request, group, TIMEOUT);
+        call.invoke(BrokerApi::send, send.build(senders.getAsLong()), result -> {
+            result.messages().get(0).error().ifPresentOrElse(call.onError(), request::done);
+        });
+    }
+
+    /**
+     * Records the queue and offset at which the message was first read, unless it was read from a retry topic. Also
+     * removes the property that names the topic of an earlier failure, which a message can still have if an application
+     * has sent it on. A dead-letter message keeps that property, because applications use it to resend the message to
+     * that topic.
+     */
+    private static ClassicPart withOrigin(ClassicPart part, OffsetMessageIds.Location location) {
+        if (location.place().retry()) {
+            return part;
+        }
+        ClassicPart.Builder changed = part.toBuilder()
+                .setOriginQueueId(location.place().queueId())
+                .setOriginOffset(location.place().offset())
+                .clearProperties();
+        part.getPropertiesList().stream()
+                .filter(property -> !property.getName().equals(RemotingProperties.RETRY_TOPIC)
+                        || ResourceNames.isDlqTopic(location.topic()))
+                .forEach(changed::addProperties);
+        addOnce(changed, RemotingProperties.RETRY_TOPIC, location.topic());
+        return changed.build();
+    }
+
+    private static void addOnce(ClassicPart.Builder part, String name, String value) {
+        if (part.getPropertiesList().stream()
+                .noneMatch(property -> property.getName().equals(name))) {
+            part.addProperties(ClassicProperty.newBuilder().setName(name).setValue(value));
+        }
+    }
+
+    private Message copy(Message message, String topic, ClassicPart.Builder part, long delayMillis) {
+        Message.Builder copy = Message.newBuilder();
+        message.getUserPropertiesMap().forEach((name, value) -> {
+            // A message that was read from a dead-letter queue has properties that a send must not have.
+            if (MessageAttributeRules.property(name, value).isEmpty()) {
+                copy.putUserProperties(name, value);
+            } else {
+                addOnce(part, name, value);
+            }
+        });
+        SystemProperties from = message.getSystemProperties();
+        return RemotingMessageProperties.set(copy, part.build())
+                .setTopic(RemotingRequest.resource(topic))
+                .setSystemProperties(SystemProperties.newBuilder()
+                        .setTag(from.getTag())
+                        .addAllKeys(from.getKeysList())
+                        .setMessageId(from.getMessageId())
+                        .setBodyEncoding(from.getBodyEncoding())
+                        .setBornTimestamp(from.getBornTimestamp())
+                        .setBornHost(from.getBornHost())
+                        .setMessageType(MessageType.DELAY)
+                        .setDeliveryTimestamp(RemotingMessageCodec.timestamp(clock.millis() + delayMillis)))
+                .setBody(message.getBody())
+                .build();
+    }
+
+    /**
+     * Stores a copy of the message in the group's dead-letter queue.
+     *
+     * @param topic the topic that the server read the message from, or that the client sent it to
+     */
+    private void deadLetter(
+            RemotingRequest request, String group, String topic, Message message, int attempts, String reason) {
+        ClassicPart part = RemotingMessageProperties.of(message);
+        String origin = RemotingMessageProperties.property(message, RemotingProperties.RETRY_TOPIC)
+                .orElse(topic);
+        // A client that sent the copy itself parses the response like the response to a send.
+        String offsetId = ids.ofPending(request, 0).text();
+        Map<String, String> fields = Map.of("msgId", offsetId, "queueId", "0", "queueOffset", "0");
+        QueueName source = new QueueName(topic, part.getOriginQueueId());
+        ByteBuffer bytes = ByteBuffer.wrap(message.toByteArray());
+        CopyRequest copy = new CopyRequest(
+                group, source, part.getOriginOffset(), origin, bytes, attempts, reason, senders.getAsLong());
+        Consumer<BrokerError> onError =
+                error -> request.respond(RemotingApiCall.responseCode(error), error.text(), fields, ByteString.EMPTY);
+        new RemotingApiCall(request, group, TIMEOUT, onError)
+                .invoke(
+                        BrokerApi::copy,
+                        copy,
+                        done -> request.respond(RemotingResponseCode.SUCCESS, "OK", fields, ByteString.EMPTY));
+    }
+
+    /**
+     * The retry settings that an operator configured for a consumer group.
+     *
+     * @param retries the maximum number of retries; empty if each client decides
+     * @param delays the delays in milliseconds; empty for the delay levels of the protocol
+     */
+    record GroupRetrySettings(Optional<Integer> retries, List<Long> delays) {
+
+        Optional<Long> delayMillis(int attempts) {
+            return delays.isEmpty() ? Optional.empty() : Optional.of(delays.get(Math.min(attempts, delays.size() - 1)));
+        }
+    }
+
+    private static String lastAttemptFailed(long attempt) {
+        return "the last attempt (number " + attempt + ") failed";
+    }
+}

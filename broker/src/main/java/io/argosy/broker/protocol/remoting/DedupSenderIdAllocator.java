@@ -1,0 +1,46 @@
+package io.argosy.broker.protocol.remoting;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Assigns a sender ID to each remoting send request. The leader treats two messages with the same message ID and the
+ * same sender ID as duplicates. A message that an application sends twice keeps its message ID but must be stored
+ * twice, so the second request gets a new sender ID. All other requests share a sender ID, because only then can they
+ * be batched into one log entry. Thread-safe.
+ */
+final class DedupSenderIdAllocator {
+
+    private static final int IDS_MAX = 4096;
+
+    private long newest;
+    private long shared;
+
+    /**
+     * The hashes of the message IDs that were sent with the current sender ID. A hash collision is harmless: it only
+     * starts a new sender ID.
+     */
+    private Set<Integer> ids = new HashSet<>();
+
+    /** @param first a random initial sender ID, so that other processes use other sender IDs */
+    DedupSenderIdAllocator(long first) {
+        newest = first;
+        shared = first;
+    }
+
+    /** Returns a sender ID that has not been used before. */
+    synchronized long fresh() {
+        return ++newest;
+    }
+
+    /** Returns the sender ID for a send request with these message IDs. */
+    synchronized long of(List<String> messageIds) {
+        if (ids.size() >= IDS_MAX || messageIds.stream().anyMatch(id -> ids.contains(id.hashCode()))) {
+            shared = fresh();
+            ids = new HashSet<>();
+        }
+        messageIds.forEach(id -> ids.add(id.hashCode()));
+        return shared;
+    }
+}

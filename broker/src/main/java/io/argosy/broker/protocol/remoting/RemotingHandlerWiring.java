@@ -1,0 +1,153 @@
+package io.argosy.broker.protocol.remoting;
+
+import static io.argosy.server.remoting.RequestCode.QUERY_ASSIGNMENT;
+
+import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.server.remoting.RemotingAccessControl;
+import io.argosy.server.remoting.RemotingClientState;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.remoting.RemotingDispatcher;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingRequestAuditor;
+import io.argosy.server.remoting.RemotingRouteHandler;
+import io.argosy.server.remoting.RequestCode;
+import io.argosy.server.session.TransactionCheckStreams;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.route.RouteSource;
+import io.grpc.ServerServiceDefinition;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+
+/** Creates the handlers of the remoting requests that only a broker serves, and assigns them to their request codes. */
+public final class RemotingHandlerWiring {
+
+    /**
+     * The dependencies that only a broker has.
+     *
+     * @param self the ID of this replica
+     * @param openTransactions see {@link OpenTransactionScanner#open}
+     * @param attempts returns the maximum delivery attempts of a consumer group, given its full name
+     * @param operators the admin service, which checks the permissions of its callers
+     * @param closed the reason why clients are not accepted yet; empty if they are accepted
+     */
+    public record Dependencies(
+            int self,
+            String brokerGroup,
+            QueueBoundsLookup ends,
+            Supplier<Map<String, Set<String>>> openTransactions,
+            OffsetIdTopicNumbers topicNumbers,
+            MessageLookupSource finder,
+            ToIntFunction<String> attempts,
+            Supplier<ServerServiceDefinition> operators,
+            Supplier<Optional<String>> closed,
+            SendAdmission gate,
+            HostResolver resolver) {}
+
+    final RemotingClientRegistry clients;
+    private final Supplier<Namespaces> namespaces;
+    private final RemotingDispatcher protocol;
+
+    /** @param api returns the broker API for a request */
+    public RemotingHandlerWiring(
+            RemotingDispatcher.Dependencies server,
+            Dependencies dependencies,
+            Function<RemotingRequest, BrokerApi> api) {
+        RouteSource routes = server.routes();
+        RemotingAccessControl keys = server.keys();
+        InstantSource clock = server.clock();
+        BooleanSupplier leads = () ->
+                routes.ownGroups().stream().anyMatch(group -> group.leader().equals(Optional.of(dependencies.self)));
+        OffsetMessageIds ids = new OffsetMessageIds(
+                dependencies.topicNumbers,
+                new StoreHostResolver(new CachingRouteSource(routes, clock), dependencies.resolver, clock));
+        clients = new RemotingClientRegistry(dependencies.openTransactions, keys, ids);
+        namespaces = server.namespaces();
+        DedupSenderIdAllocator senders =
+                new DedupSenderIdAllocator(UUID.randomUUID().getMostSignificantBits());
+        ConsumerSendBackHandler retries = new ConsumerSendBackHandler(ids, clock, senders::fresh);
+        RemotingSendHandler sending = new RemotingSendHandler(routes, ids, senders, retries, dependencies.gate, clock);
+        RequestReplyForwarder replies = new RequestReplyForwarder(clients, dependencies.gate, clock);
+        PullAndOffsetHandler pulling =
+                new PullAndOffsetHandler(dependencies.self, routes, ids, dependencies.ends, clock);
+        RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.audit());
+        MessageSearchHandler searches = new MessageSearchHandler(dependencies.finder, ids, leads, keys, audit, clock);
+        AdminQueryHandler queries = new AdminQueryHandler(routes, dependencies.attempts, clock);
+        AdminStatisticsHandler figures = new AdminStatisticsHandler(queries, leads, clock);
+        AdminClientInfoHandler seen = new AdminClientInfoHandler(clients, queries, searches, keys, audit);
+        AdminChangeHandler changes = new AdminChangeHandler(queries, leads);
+
+        Map<RequestCode, Consumer<RemotingRequest>> handlers = new EnumMap<>(RequestCode.class);
+        handlers.put(RequestCode.SEND, sending::send);
+        handlers.put(RequestCode.SEND_SHORT, sending::send);
+        handlers.put(RequestCode.SEND_BATCH, sending::send);
+        handlers.put(RequestCode.REPLY, replies::reply);
+        handlers.put(RequestCode.REPLY_SHORT, replies::reply);
+        handlers.put(
+                RequestCode.HEARTBEAT,
+                request -> RemotingClientSessions.of(request).heartbeat(request));
+        handlers.put(
+                RequestCode.UNREGISTER,
+                request -> RemotingClientSessions.of(request).unregister(request));
+        handlers.put(RequestCode.LIST_CONSUMER_IDS, RemotingClientSessions::members);
+        handlers.put(QUERY_ASSIGNMENT, new QueueAssignmentHandler(new RemotingRouteHandler(routes, keys))::query);
+        handlers.put(RequestCode.LOCK_QUEUES, QueueLockHandler::lock);
+        handlers.put(RequestCode.UNLOCK_QUEUES, QueueLockHandler::unlock);
+        handlers.put(RequestCode.CHECK_FILTER, pulling::checkFilter);
+        handlers.put(RequestCode.PULL, pulling::pull);
+        handlers.put(RequestCode.SEND_BACK, retries::sendBack);
+        handlers.put(RequestCode.GET_COMMITTED_OFFSET, pulling::committed);
+        handlers.put(RequestCode.COMMIT_OFFSET, pulling::update);
+        handlers.put(RequestCode.GET_OFFSET_BY_TIME, pulling::byTime);
+        handlers.put(RequestCode.GET_MAX_OFFSET, pulling::maxOffset);
+        handlers.put(RequestCode.GET_MIN_OFFSET, pulling::minOffset);
+        handlers.put(RequestCode.GET_OLDEST_STORE_TIME, pulling::oldestTime);
+        handlers.put(RequestCode.SEARCH_MESSAGES, searches::search);
+        handlers.put(RequestCode.GET_MESSAGE_BY_OFFSET_ID, searches::byOffsetId);
+        handlers.put(RequestCode.LIST_TOPICS, queries::topics);
+        handlers.put(RequestCode.LIST_TOPIC_CONFIGS, queries::topicSettings);
+        handlers.put(RequestCode.GET_TOPIC_CONFIG, queries::settingsOfTopic);
+        handlers.put(RequestCode.LIST_GROUP_CONFIGS, queries::groupSettings);
+        handlers.put(RequestCode.GET_GROUP_CONFIG, queries::settingsOfGroup);
+        handlers.put(RequestCode.GET_TOPIC_OFFSETS, queries::topicState);
+        handlers.put(RequestCode.LIST_GROUPS_OF_TOPIC, queries::groupsOfTopic);
+        handlers.put(RequestCode.LIST_TOPICS_OF_GROUP, queries::topicsOfGroup);
+        handlers.put(RequestCode.GET_BROKER_CONFIG, figures::configuration);
+        handlers.put(RequestCode.GET_BROKER_STATISTICS, figures::replica);
+        handlers.put(RequestCode.GET_GROUP_OFFSETS, figures::progress);
+        handlers.put(RequestCode.GET_RATE, figures::rate);
+        handlers.put(RequestCode.LIST_CONSUMER_CONNECTIONS, seen::consumers);
+        handlers.put(RequestCode.LIST_PRODUCER_CONNECTIONS, seen::producers);
+        handlers.put(RequestCode.GET_CONSUMER_STATE, seen::state);
+        handlers.put(RequestCode.REDELIVER_MESSAGE, seen::deliver);
+        handlers.put(RequestCode.CREATE_TOPIC, ProducerCreateTopicHandler.orAsProducer(changes::topic));
+        handlers.put(RequestCode.DELETE_TOPIC, changes::deleteTopic);
+        handlers.put(RequestCode.CONFIGURE_GROUP, changes::group);
+        handlers.put(RequestCode.DELETE_GROUP, changes::deleteGroup);
+        handlers.put(RequestCode.RESET_OFFSETS, changes::seek);
+
+        Function<RemotingConnection, RemotingClientState> states = connection ->
+                new RemotingClientSessions(connection, api, dependencies.self, routes, clients, queries, clock);
+        var broker = new RemotingDispatcher.BrokerExtension(
+                dependencies.brokerGroup, handlers, states, dependencies.operators, dependencies.closed);
+        protocol = new RemotingDispatcher(server, Optional.of(broker));
+    }
+
+    /** Returns the protocol for the client port. */
+    public RemotingDispatcher protocol() {
+        return protocol;
+    }
+
+    /** Returns the producers that can receive transaction status checks: the given gRPC producers and the remoting ones. */
+    public TransactionCheckStreams producers(TransactionCheckStreams grpcProducers) {
+        return new TransactionCheckTargets(grpcProducers, clients, namespaces);
+    }
+}

@@ -1,0 +1,44 @@
+package io.argosy.broker.protocol.remoting;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decodes the IDs that remoting clients give their messages. An ID is the hex form of: address (4 or 16 bytes), process
+ * (2), class loader (4), milliseconds since the start of the month in the client's time zone (4), counter (2).
+ */
+final class RemotingMessageIdDecoder {
+
+    private static final int OF_IPV4 = 2 * (4 + 12);
+    private static final int OF_IPV6 = 2 * (16 + 12);
+    private static final int TIME_CHARS = 8;
+    private static final int COUNTER_CHARS = 4;
+
+    /**
+     * The maximum age of a message ID that counts as recent. A client stops retrying a send within this time, and the
+     * first transaction status check comes later, after 6 s.
+     */
+    private static final long RECENT_MILLIS = TimeUnit.SECONDS.toMillis(5);
+
+    /** The offset of every time zone is a multiple of this duration. */
+    private static final long ZONES_MILLIS = TimeUnit.MINUTES.toMillis(15);
+
+    private RemotingMessageIdDecoder() {}
+
+    /**
+     * Returns whether the ID was created at most 5 s before the given time. A client creates the ID for the first
+     * attempt to send a message, and keeps it for retries.
+     */
+    static boolean isRecent(String id, long atMillis) {
+        if (id.length() != OF_IPV4 && id.length() != OF_IPV6) {
+            return false;
+        }
+        int end = id.length() - COUNTER_CHARS;
+        long madeMillis;
+        try {
+            madeMillis = Long.parseLong(id, end - TIME_CHARS, end, 16);
+        } catch (NumberFormatException e) {
+            return false;
+        }
+        return Math.floorMod(atMillis - madeMillis, ZONES_MILLIS) <= RECENT_MILLIS;
+    }
+}

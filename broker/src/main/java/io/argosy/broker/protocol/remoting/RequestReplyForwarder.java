@@ -1,0 +1,96 @@
+package io.argosy.broker.protocol.remoting;
+
+import static io.argosy.server.remoting.RemotingResponseCode.ERROR;
+import static io.argosy.server.remoting.ReplyTopicRouting.GROUP_PREFIX;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.proto.v1.ClassicPart;
+import io.argosy.proto.v2.Message;
+import io.argosy.server.remoting.RemotingConnection;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.remoting.RemotingRequest;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.server.remoting.ReplyTopicRouting;
+import io.argosy.wire.route.RouteSource;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Forwards the reply of one application to the client that sent the request. Replies are not stored. The requesting
+ * client has a connection to each replica of the broker group to which {@link ReplyTopicRouting} routes the reply.
+ */
+final class RequestReplyForwarder {
+
+    private static final int PUSH = 326;
+
+    /** The fields with which a client authenticates. */
+    private static final Set<String> CREDENTIALS = Set.of("AccessKey", "Signature", "SecurityToken");
+
+    private final RemotingClientRegistry clients;
+    private final SendAdmission gate;
+    private final ReplyAddressSigner addresses;
+    private final InstantSource clock;
+
+    RequestReplyForwarder(RemotingClientRegistry clients, SendAdmission gate, InstantSource clock) {
+        this.clients = clients;
+        this.gate = gate;
+        this.addresses = new ReplyAddressSigner(gate::replyKeys, gate::signsReplyAddresses);
+        this.clock = clock;
+    }
+
+    void reply(RemotingRequest request) {
+        Map<String, String> fields = new HashMap<>(request.fields);
+        String properties = fields.getOrDefault("properties", "");
+        RemotingClientIdentity to = addresses.verify(RemotingProperties.parse(properties));
+        RemotingConnection asker = Optional.ofNullable(clients.byName.get(to))
+                .map(client -> client.connection)
+                .orElseThrow(() -> new RemotingResponseCode.RejectedException(
+                        ERROR, "the requesting client " + to.name() + " is not connected to this replica"));
+        if (!asker.isWritable()) {
+            throw new RemotingResponseCode.RejectedException(
+                    RemotingResponseCode.BUSY,
+                    "the client " + to.name() + " has not read earlier responses, send again");
+        }
+        Optional<BrokerError> rejection =
+                gate.chargeReply(request.user, request.frame.body().size() + properties.length());
+        if (rejection.isPresent()) {
+            RemotingApiCall.rejectLocally(request, rejection.get());
+            return;
+        }
+        // With these fields, the requesting client could replay this frame as the replying user.
+        fields.keySet().removeAll(CREDENTIALS);
+        fields.put("bornHost", request.address());
+        fields.put("storeHost", "0.0.0.0:0");
+        fields.put("storeTimestamp", Long.toString(clock.millis()));
+        asker.sendRequest(PUSH, fields, request.frame.body(), answer -> {
+            if (answer.code() == RemotingResponseCode.SUCCESS) {
+                request.done(Map.of("msgId", "0", "queueId", fields.getOrDefault("queueId", "0"), "queueOffset", "0"));
+            } else {
+                request.respond(ERROR, "the requesting client did not accept the reply: " + answer.remark());
+            }
+        });
+    }
+
+    /**
+     * Adds the broker group to a message that expects a reply. A forwarded request keeps its broker group.
+     *
+     * @param properties the properties that the producer sent
+     */
+    static Message withBrokerGroup(Message message, Map<String, String> properties, RouteSource routes) {
+        if (!properties.containsKey(RemotingProperties.REPLY_TO)
+                || routes.otherGroups().isEmpty()) {
+            return message;
+        }
+        String sent = properties.getOrDefault(RemotingProperties.CLUSTER, "");
+        String cluster = sent.startsWith(GROUP_PREFIX)
+                ? sent
+                : GROUP_PREFIX + routes.ownGroups().get(0).name();
+        ClassicPart.Builder part = RemotingMessageProperties.of(message).toBuilder();
+        part.addPropertiesBuilder().setName(RemotingProperties.CLUSTER).setValue(cluster);
+        return RemotingMessageProperties.set(message.toBuilder(), part.build()).build();
+    }
+}

@@ -1,0 +1,87 @@
+package io.argosy.broker.protocol.remoting;
+
+import io.argosy.broker.log.RemotingMessageProperties;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.remoting.RemotingProperties;
+import io.argosy.server.session.ClientSessionAuthorizer.AccessClaim;
+import io.argosy.server.session.TelemetryStreamHandler.OfferResult;
+import io.argosy.server.session.TransactionCheckStreams;
+import io.argosy.wire.name.Namespaces;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * The gRPC and remoting producers on this replica that can receive transaction status checks. A check for a remoting
+ * producer's message goes only to its producer group. Any other check can go to any gRPC producer of the topic.
+ */
+record TransactionCheckTargets(
+        TransactionCheckStreams grpc, RemotingClientRegistry remoting, Supplier<Namespaces> namespaces)
+        implements TransactionCheckStreams {
+
+    /**
+     * The prefix of the producer ID that stands for a whole remoting producer group. No gRPC client ID has this prefix.
+     */
+    private static final String GROUP = "classic producers of ";
+
+    /**
+     * Returns the full name of the producer group of a half message; empty if no remoting client sent it.
+     *
+     * @param topic the full name of the topic
+     */
+    static String groupOf(Namespaces namespaces, String topic, Message half) {
+        String group = RemotingMessageProperties.property(half, RemotingProperties.PRODUCER_GROUP)
+                .orElse("");
+        return group.isEmpty() ? "" : Namespaces.join(namespaces.of(topic), group);
+    }
+
+    @Override
+    public Set<String> topics() {
+        Set<String> topics = new HashSet<>(grpc.topics());
+        topics.addAll(remoting.topicsOfProducers());
+        return topics;
+    }
+
+    /**
+     * Returns the users of the gRPC producers, by topic. Topics with remoting producers are left out, because the user
+     * of a remoting producer is checked later, when one is selected for a status check.
+     */
+    @Override
+    public Map<String, Set<String>> usersByTopic() {
+        Map<String, Set<String>> users = new HashMap<>(grpc.usersByTopic());
+        users.keySet().removeAll(remoting.topicsOfProducers());
+        return users;
+    }
+
+    @Override
+    public boolean isOf(String producer, String user) {
+        return producer.startsWith(GROUP) || grpc.isOf(producer, user);
+    }
+
+    @Override
+    public List<String> producersOf(String topic) {
+        List<String> producers = new ArrayList<>(grpc.producersOf(topic));
+        remoting.producersOf(topic).forEach(group -> producers.add(GROUP + group));
+        return producers;
+    }
+
+    @Override
+    public OfferResult offer(String producer, String user, TelemetryCommand command, AccessClaim needs) {
+        String topic = needs.writes().get(0);
+        String group = groupOf(
+                namespaces.get(),
+                topic,
+                command.getRecoverOrphanedTransactionCommand().getMessage());
+        if (!producer.startsWith(GROUP)) {
+            return group.isEmpty() ? grpc.offer(producer, user, command, needs) : OfferResult.GONE;
+        }
+        return producer.equals(GROUP + group)
+                ? remoting.sendCheck(group, topic, user, command.getRecoverOrphanedTransactionCommand())
+                : OfferResult.GONE;
+    }
+}

@@ -1,0 +1,47 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.proto.v1.PassedProducer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Records the most recent producers whose sends this replica has forwarded because its broker group is being drained.
+ * Some clients never update their routes, and will fail once the group is removed. Thread-safe.
+ */
+public final class DrainForwardedProducers {
+
+    private static final int PRODUCERS_MAX = 100;
+    private static final long LATELY_MILLIS = Duration.ofMinutes(5).toMillis();
+
+    private final InstantSource clock;
+
+    /** The time of each producer's last send, oldest first. */
+    private final Map<String, Long> lastMillis = new LinkedHashMap<>();
+
+    DrainForwardedProducers(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    synchronized void passed(String clientId) {
+        lastMillis.remove(clientId);
+        lastMillis.put(clientId, clock.millis());
+        if (lastMillis.size() > PRODUCERS_MAX) {
+            lastMillis.remove(lastMillis.keySet().iterator().next());
+        }
+    }
+
+    /** Returns the producers that have sent within the last five minutes and not before the given time. */
+    public synchronized List<PassedProducer> since(long millis) {
+        long nowMillis = clock.millis();
+        return lastMillis.entrySet().stream()
+                .filter(last -> last.getValue() >= Math.max(millis, nowMillis - LATELY_MILLIS))
+                .map(last -> PassedProducer.newBuilder()
+                        .setClientId(last.getKey())
+                        .setAgeMillis(Math.max(0, nowMillis - last.getValue()))
+                        .build())
+                .toList();
+    }
+}

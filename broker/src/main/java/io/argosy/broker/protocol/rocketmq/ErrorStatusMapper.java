@@ -1,0 +1,45 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import static io.argosy.server.remoting.RemotingResponseCode.ERROR;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.remoting.RemotingResponseCode;
+import io.argosy.wire.protocol.Statuses;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Maps the errors of the broker API to RocketMQ's statuses, which the streaming protocol also uses. */
+public final class ErrorStatusMapper {
+
+    private static final Map<Code, ErrorCode> BY_CODE =
+            Arrays.stream(ErrorCode.values()).collect(Collectors.toMap(ErrorStatusMapper::code, code -> code));
+
+    private ErrorStatusMapper() {}
+
+    /** Every error code has a RocketMQ code of the same name. */
+    public static Code code(ErrorCode code) {
+        return Code.valueOf(code.name());
+    }
+
+    public static Status of(BrokerError error) {
+        return Statuses.of(code(error.code()), error.text());
+    }
+
+    /**
+     * Returns the error of a response, or empty for a success. A code that the API lacks maps to a general one. The text
+     * is not changed, so it begins with the name of the original code.
+     */
+    static Optional<BrokerError> error(Status status) {
+        if (status.getCode() == Code.OK) {
+            return Optional.empty();
+        }
+
+        ErrorCode general = RemotingResponseCode.of(status) == ERROR ? ErrorCode.INTERNAL_ERROR : ErrorCode.BAD_REQUEST;
+        return Optional.of(new BrokerError(BY_CODE.getOrDefault(status.getCode(), general), status.getMessage()));
+    }
+}

@@ -1,0 +1,40 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.Completion;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Delivers the outcome of an API method to a gRPC call. It encodes all responses before it sends the first, so that a
+ * corrupt message can still fail the call.
+ */
+final class GrpcResponseCallback<R> extends DelegatingResponseSink implements Completion<R> {
+
+    private final Function<R, List<ByteString>> encoder;
+
+    GrpcResponseCallback(ResponseSink sink, Function<R, List<ByteString>> encoder) {
+        super(sink);
+        this.encoder = encoder;
+    }
+
+    @Override
+    public void complete(R result) {
+        send(encoder.apply(result));
+    }
+
+    @Override
+    public boolean completeUnlessCancelled(R result) {
+        List<ByteString> responses = encoder.apply(result);
+        if (cancelled()) {
+            return false;
+        }
+        send(responses);
+        return true;
+    }
+
+    private void send(List<ByteString> responses) {
+        responses.forEach(this::next);
+        complete();
+    }
+}

@@ -1,0 +1,505 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.core.LeadershipView.View;
+import io.argosy.broker.leader.core.SerialRunner;
+import io.argosy.broker.protocol.rocketmq.RoutedCall.Attempt;
+import io.argosy.broker.protocol.rocketmq.RoutedCall.State;
+import io.argosy.proto.v2.Code;
+import io.argosy.server.rocketmq.IncomingCall;
+import io.argosy.wire.access.AuthenticationResult;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Dispatches the calls of one client connection to the leader, in arrival order (D16), except that receive calls go
+ * last. A call runs locally if this replica is the leader, and is forwarded over a relay stream if another replica is.
+ * While there is no leader, the call waits (is held) in a queue.
+ *
+ * <p>Only {@link #drain} dispatches calls: a {@link SerialRunner} runs the steps that {@link #nextStep} chooses, one at
+ * a time. A call that must be retried (not leader, broken connection, leader change) returns to its original position
+ * in the queue. The class uses a lock instead of an owner thread, because calls arrive, complete and are cancelled on
+ * different network threads, and each change is only a few field writes.
+ */
+final class LeaderCallDispatcher {
+
+    private static final Logger log = LoggerFactory.getLogger(LeaderCallDispatcher.class);
+
+    private final ClientCallRouter router;
+    private final SerialRunner steps = new SerialRunner(this, this::nextStep);
+
+    /** The calls that are not dispatched, by arrival sequence number. */
+    private final TreeMap<Long, RoutedCall> waiting = new TreeMap<>();
+    /**
+     * The queued calls that are not yet charged to the memory limit for calls that wait for a leader. The list may
+     * contain calls that have left the queue, which are skipped.
+     */
+    private final List<RoutedCall> notHeldYet = new ArrayList<>();
+    /** The calls that this replica is executing as the leader. */
+    private final Set<RoutedCall> local = new LinkedHashSet<>();
+    /** All unanswered receive calls, whether waiting or dispatched. */
+    private final Set<RoutedCall> receives = new LinkedHashSet<>();
+    /** The receive calls whose long poll must end now. */
+    private final List<RoutedCall> hurried = new ArrayList<>();
+
+    private final ConsumerShutdownDetector closingConsumers;
+
+    private @Nullable RelayStream relay;
+    private long sequences;
+    private boolean closed;
+
+    /** Whether the client has been told to connect to another replica. */
+    private boolean leaving;
+
+    /**
+     * The leadership state in which a call last came back from the leader for a retry. Dispatching pauses until the
+     * backoff ends or the leadership changes.
+     */
+    private View pausedFor = View.NONE;
+
+    private long pauseEndNanos;
+    private long pauseNanos;
+
+    LeaderCallDispatcher(ClientCallRouter router) {
+        this.router = router;
+        this.closingConsumers = new ConsumerShutdownDetector(router.timers(), this::hurryReceives);
+    }
+
+    ConsumerShutdownDetector closingConsumers() {
+        return closingConsumers;
+    }
+
+    void accept(IncomingCall call, AuthenticationResult identity, LeaderOnlyRpcMethod method) {
+        RoutedCall routed;
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            routed = new RoutedCall(call, identity, method, sequences++, router.nanoTime());
+            waiting.put(routed.sequence, routed);
+            notHeldYet.add(routed);
+            if (routed.receives()) {
+                receives.add(routed);
+            }
+        }
+        call.onCancel(() -> clientGone(routed));
+        drain();
+    }
+
+    /** Dispatches all calls that can be dispatched now. Call this after any change that may allow a dispatch. */
+    void drain() {
+        steps.run();
+    }
+
+    /** Rejects calls from now on instead of letting them wait for a leader, because the client port has closed. */
+    void leave() {
+        synchronized (this) {
+            leaving = true;
+        }
+        drain();
+    }
+
+    /** Closes the relay stream after the connection has ended. gRPC has already cancelled the connection's calls. */
+    void close() {
+        RelayStream open;
+        synchronized (this) {
+            closed = true;
+            open = relay;
+            relay = null;
+        }
+        if (open != null) {
+            open.close("client connection closed");
+        }
+    }
+
+    private Optional<Runnable> nextStep() {
+        View view = router.leadership().view();
+        Optional<Runnable> recall = leaveOldLeader(view).or(this::retryHurried);
+        if (recall.isPresent()) {
+            return recall;
+        }
+        if (waiting.isEmpty() || closed) {
+            notHeldYet.clear();
+            return Optional.empty();
+        }
+        boolean paused = view.equals(pausedFor) && router.nanoTime() - pauseEndNanos < 0;
+        if (!paused && view.self()) {
+            return Optional.of(dispatchLocally());
+        }
+        if (!paused && view.leader().isPresent()) {
+            if (relay == null) {
+                RelayStream opened = router.relayTo(view.leader().get(), this);
+                relay = opened;
+                return Optional.of(opened::open);
+            }
+            if (relay.ready()) {
+                return Optional.of(dispatchTo(relay));
+            }
+        }
+        boolean sentAway = leaving && !view.self() && view.leader().isEmpty();
+        return sentAway ? Optional.of(rejectWaiting()) : hold();
+    }
+
+    private Runnable dispatchLocally() {
+        RoutedCall routed = takeFirst();
+        Attempt attempt = new Attempt(routed);
+        LocalResponseSink sink = new LocalResponseSink(this, attempt);
+        attempt.local = sink;
+        routed.attempt = attempt;
+        local.add(routed);
+        return () -> {
+            try {
+                routed.method.handler().handle(routed.contextAt(router::nanoTime), routed.request(), sink);
+            } catch (RuntimeException e) {
+                log.error(
+                        "leader request failed method={} clientId={}",
+                        routed.call.method(),
+                        routed.context.clientId(),
+                        e);
+                if (finish(attempt)) {
+                    routed.call.reject(Code.INTERNAL_ERROR, "see the server's log");
+                }
+            }
+        };
+    }
+
+    private Runnable dispatchTo(RelayStream stream) {
+        RoutedCall routed = takeFirst();
+        if (routed.fetches() && routed.call.responseMemory().isFull()) {
+            done(routed);
+            return routed::rejectMemoryFull;
+        }
+        Attempt attempt = new Attempt(routed);
+        routed.attempt = attempt;
+        return () -> stream.send(attempt);
+    }
+
+    /**
+     * Removes the next call to dispatch: the oldest one, except that receives and pulls go last. Acknowledgements must
+     * reach a new leader first, or it would redeliver the acknowledged messages.
+     */
+    private RoutedCall takeFirst() {
+        RoutedCall routed = waiting.firstEntry().getValue();
+        if (routed.fetches() && waiting.size() > 1) {
+            routed = waiting.values().stream()
+                    .filter(other -> !other.fetches())
+                    .findFirst()
+                    .orElse(routed);
+        }
+        waiting.remove(routed.sequence);
+        endHold(routed);
+        routed.state = State.DISPATCHED;
+        return routed;
+    }
+
+    /** Rejects all waiting calls, so that the client retries them at another replica. */
+    private Runnable rejectWaiting() {
+        List<RoutedCall> rejected = List.copyOf(waiting.values());
+        waiting.clear();
+        rejected.forEach(this::done);
+        return () -> rejected.forEach(RoutedCall::rejectLeaving);
+    }
+
+    /**
+     * Starts the timeout of each call that must wait for a leader, and charges the call to the memory limit for waiting
+     * calls. Rejects the calls that exceed that limit.
+     */
+    private Optional<Runnable> hold() {
+        List<RoutedCall> rejected = new ArrayList<>();
+        for (RoutedCall routed : notHeldYet) {
+            if (routed.state != State.WAITING || routed.holding) {
+                continue;
+            }
+            if (!router.heldBytes().of(routed.context.identity().user()).take(routed.sizeBytes())) {
+                waiting.remove(routed.sequence);
+                done(routed);
+                rejected.add(routed);
+                continue;
+            }
+            routed.holding = true;
+            routed.delayed = true;
+            long nowNanos = router.nanoTime();
+            if (!routed.holdBegun) {
+                routed.holdBegun = true;
+                routed.holdUntilNanos = routed.holdEndNanos(nowNanos, router.limits());
+            }
+            routed.holdTimer =
+                    router.timers().schedule(Math.max(0, routed.holdUntilNanos - nowNanos), () -> holdExpired(routed));
+        }
+        notHeldYet.clear();
+        if (rejected.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(() -> rejected.forEach(routed -> {
+            if (routed.outcomeUnknown) {
+                routed.rejectNoLeader();
+            } else {
+                routed.rejectOverBudget();
+            }
+        }));
+    }
+
+    private void endHold(RoutedCall routed) {
+        if (routed.holding) {
+            routed.holding = false;
+            router.heldBytes().of(routed.context.identity().user()).release(routed.sizeBytes());
+        }
+        if (routed.holdTimer != null) {
+            routed.holdTimer.cancel();
+            routed.holdTimer = null;
+        }
+    }
+
+    private void holdExpired(RoutedCall routed) {
+        synchronized (this) {
+            if (routed.state != State.WAITING || router.nanoTime() - routed.holdUntilNanos < 0) {
+                return;
+            }
+            waiting.remove(routed.sequence);
+            done(routed);
+        }
+        routed.rejectNoLeader();
+    }
+
+    /**
+     * Withdraws the calls that were dispatched to a former leader, so that they can be retried. This happens only once
+     * the new leader is known or the client has been told to reconnect elsewhere. Until then the calls have no other
+     * destination, and the former leader may still respond.
+     */
+    private Optional<Runnable> leaveOldLeader(View view) {
+        if (!view.self() && view.leader().isEmpty() && !leaving) {
+            return Optional.empty();
+        }
+        RelayStream left = relay;
+        if (left != null && (view.self() || !view.leader().equals(Optional.of(left.leader())))) {
+            relay = null;
+            return Optional.of(() -> left.close("another leader"));
+        }
+        if (!view.self() && !local.isEmpty()) {
+            List<Attempt> abandoned = new ArrayList<>();
+            for (RoutedCall routed : List.copyOf(local)) {
+                Attempt attempt = routed.attempt;
+                // A call that is already sending its response has completed at the former leader, so let it finish.
+                if (attempt != null && !routed.responding) {
+                    abandoned.add(attempt);
+                    requeue(attempt, true);
+                }
+            }
+            if (!abandoned.isEmpty()) {
+                return Optional.of(() -> abandoned.forEach(LeaderCallDispatcher::tellAbandoned));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Abandons the attempt and returns the call to its original position in the queue. */
+    private void requeue(Attempt attempt, boolean outcomeUnknown) {
+        RoutedCall routed = attempt.routed;
+        attempt.abandoned = true;
+        routed.attempt = null;
+        local.remove(routed);
+        routed.state = State.WAITING;
+        routed.delayed = true;
+        if (outcomeUnknown) {
+            routed.outcomeUnknown = true;
+            // The call had reached a leader, so its timeout for waiting for a leader starts again.
+            routed.holdBegun = false;
+        }
+        waiting.put(routed.sequence, routed);
+        notHeldYet.add(routed);
+    }
+
+    /**
+     * Marks the start of the response. Returns false if the attempt is outdated, so that its response must be dropped.
+     */
+    synchronized boolean beginResponse(Attempt attempt) {
+        if (attempt.routed.attempt != attempt) {
+            return false;
+        }
+        attempt.routed.responding = true;
+        return true;
+    }
+
+    /** Marks the call as complete. Returns false if the attempt is outdated, as {@link #beginResponse} does. */
+    synchronized boolean finish(Attempt attempt) {
+        if (attempt.routed.attempt != attempt) {
+            return false;
+        }
+        done(attempt.routed);
+        return true;
+    }
+
+    /** Queues the call for the next leader, because the replica was not the leader or the outcome is unknown. */
+    void bounced(Attempt attempt, boolean outcomeUnknown) {
+        synchronized (this) {
+            if (attempt.routed.attempt != attempt) {
+                return;
+            }
+            if (attempt.routed.responding) {
+                throw new IllegalStateException("rejected after a partial response: " + attempt.routed.call.method());
+            }
+            requeue(attempt, outcomeUnknown);
+            pause();
+        }
+        drain();
+    }
+
+    /**
+     * Handles the end of a relay stream: queues its unanswered calls again, and completes those with a partial
+     * response.
+     */
+    void streamEnded(RelayStream stream, Collection<Attempt> unanswered, boolean reachedLeader) {
+        List<Attempt> cut = new ArrayList<>();
+        synchronized (this) {
+            if (relay == stream) {
+                relay = null;
+                pause();
+            }
+            for (Attempt attempt : unanswered) {
+                if (attempt.routed.attempt != attempt) {
+                    continue;
+                }
+                if (attempt.routed.responding) {
+                    done(attempt.routed);
+                    cut.add(attempt);
+                } else {
+                    requeue(attempt, reachedLeader);
+                }
+            }
+        }
+        // The client keeps the messages that it has already received.
+        cut.forEach(attempt -> attempt.routed.call.complete());
+        drain();
+    }
+
+    /**
+     * Pauses dispatching with exponential backoff, to avoid a busy loop while the presumed leader keeps returning
+     * calls. A leadership change ends the pause.
+     */
+    private void pause() {
+        View view = router.leadership().view();
+        long minNanos = router.limits().pauseMin().toNanos();
+        long maxNanos = router.limits().pauseMax().toNanos();
+        long nowNanos = router.nanoTime();
+        if (!view.equals(pausedFor)) {
+            pausedFor = view;
+            pauseNanos = minNanos;
+        } else if (nowNanos - pauseEndNanos >= 0) {
+            boolean quietSince = nowNanos - pauseEndNanos > maxNanos;
+            pauseNanos = quietSince ? minNanos : Math.min(maxNanos, 2 * pauseNanos);
+        } else {
+            return;
+        }
+        pauseEndNanos = nowNanos + pauseNanos;
+        router.timers().schedule(pauseNanos, this::drain);
+    }
+
+    /** Ends the client's long polls early, so that the leader responds with the messages it has now. */
+    private void hurryReceives(String client) {
+        synchronized (this) {
+            for (RoutedCall receive : receives) {
+                if (receive.context.client().equals(client) && receive.isRetriable()) {
+                    hurried.add(receive);
+                }
+            }
+        }
+        drain();
+    }
+
+    /**
+     * Ends long polls early: cancels the receive calls at the leader and queues them again with no wait time. If the
+     * leader responds just as a call is cancelled, no messages are lost, because it recognizes the retry by its attempt
+     * ID. Cancelling is a separate step, so that the leader sees the cancellation before the retry.
+     */
+    private Optional<Runnable> retryHurried() {
+        List<Attempt> left = new ArrayList<>(hurried.size());
+        for (RoutedCall receive : hurried) {
+            Attempt attempt = receive.attempt;
+            receive.waitsNoLonger = true;
+            receive.delayed = true;
+            if (attempt != null && !receive.responding) {
+                requeue(attempt, false);
+                left.add(attempt);
+            }
+        }
+        hurried.clear();
+        RelayStream stream = relay;
+        return left.isEmpty()
+                ? Optional.empty()
+                : Optional.of(() -> left.forEach(attempt -> cancelAttempt(attempt, stream)));
+    }
+
+    /**
+     * Ends the receives of a client that has announced its termination. The client ignores further messages, but may
+     * wait for its calls to end.
+     */
+    void endReceives(String client) {
+        List<RoutedCall> open;
+        synchronized (this) {
+            open = receives.stream()
+                    .filter(receive -> receive.context.client().equals(client))
+                    .toList();
+        }
+        for (RoutedCall receive : open) {
+            if (abandon(receive, false)) {
+                receive.call.reject(Code.MESSAGE_NOT_FOUND, "the client has terminated");
+            }
+        }
+    }
+
+    private void clientGone(RoutedCall routed) {
+        abandon(routed, true);
+    }
+
+    /**
+     * Abandons a call. Returns false if the call has ended, or if it is responding and {@code alsoWhileAnswering} is
+     * false.
+     */
+    private boolean abandon(RoutedCall routed, boolean alsoWhileAnswering) {
+        Attempt attempt;
+        RelayStream stream;
+        synchronized (this) {
+            if (routed.state == State.DONE || (routed.responding && !alsoWhileAnswering)) {
+                return false;
+            }
+            attempt = routed.attempt;
+            stream = relay;
+            waiting.remove(routed.sequence);
+            done(routed);
+        }
+        if (attempt != null) {
+            attempt.abandoned = true;
+            cancelAttempt(attempt, stream);
+        }
+        return true;
+    }
+
+    private static void cancelAttempt(Attempt attempt, @Nullable RelayStream stream) {
+        tellAbandoned(attempt);
+        if (attempt.local == null && stream != null) {
+            stream.cancel(attempt);
+        }
+    }
+
+    private void done(RoutedCall routed) {
+        routed.state = State.DONE;
+        routed.attempt = null;
+        local.remove(routed);
+        receives.remove(routed);
+        endHold(routed);
+    }
+
+    private static void tellAbandoned(Attempt attempt) {
+        LocalResponseSink sink = attempt.local;
+        if (sink != null) {
+            sink.abandoned();
+        }
+    }
+}

@@ -1,0 +1,211 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.LeadershipView.View;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.grpc.Server;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the client port open only while this replica can reach a leader (D7). After five seconds without a leader, it
+ * sends GOAWAY so that clients move to other replicas, and it reopens the port when a leader is known. A leader that
+ * has lost its majority closes the port within a second if the others can elect a successor. The port is also closed
+ * while a restarted replica lags far behind.
+ */
+public final class LeaderlessPortCloser implements AutoCloseable {
+
+    /** The time without a leader after which the port closes. Elections take far less. */
+    static final Duration LEADERLESS_MAX = Duration.ofSeconds(5);
+
+    /**
+     * The time after which the port closes on a leader that has lost its majority. Together with the preceding election
+     * timeout, it stays under two seconds.
+     */
+    static final Duration ISOLATED_LEADER_MAX = Duration.ofMillis(800);
+
+    /**
+     * The grace period for in-flight calls when the port closes. It is longer than the maximum time that a call waits
+     * for a leader.
+     */
+    private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final long REOPEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** The check interval while the replica catches up. */
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private static final Logger log = LoggerFactory.getLogger(LeaderlessPortCloser.class);
+
+    private final Function<InetSocketAddress, Server> servers;
+    private final LeadershipView leadership;
+    private final StartupCatchUpStatus catchUp;
+    private final BooleanSupplier othersMayLead;
+    private final Runnable endStreams;
+    private final MonotonicScheduler timers;
+
+    // Guarded by this, because start and close are called on other threads than the timer actions.
+    private InetSocketAddress address;
+    private Optional<Server> open = Optional.empty();
+    private final List<Server> closing = new ArrayList<>();
+    private OptionalLong leaderlessSinceNanos = OptionalLong.empty();
+    private OptionalLong ledTerm = OptionalLong.empty();
+    private Optional<MonotonicScheduler.Handle> nextCheck = Optional.empty();
+    private boolean stopped;
+
+    /**
+     * @param servers builds an unstarted server for an address; a server can be started only once
+     * @param othersMayLead whether the other replicas are enough to elect a leader
+     * @param endStreams ends the long-lived streams when the port closes
+     */
+    LeaderlessPortCloser(
+            InetSocketAddress address,
+            Function<InetSocketAddress, Server> servers,
+            LeadershipView leadership,
+            StartupCatchUpStatus catchUp,
+            BooleanSupplier othersMayLead,
+            Runnable endStreams,
+            MonotonicScheduler timers) {
+        this.address = address;
+        this.servers = servers;
+        this.leadership = leadership;
+        this.catchUp = catchUp;
+        this.othersMayLead = othersMayLead;
+        this.endStreams = endStreams;
+        this.timers = timers;
+    }
+
+    /** @throws IOException if the port cannot be bound */
+    public synchronized void start() throws IOException {
+        Server server = servers.apply(address).start();
+        open = Optional.of(server);
+        // Replace port 0 with the bound port, so that reopening uses the same port.
+        address = new InetSocketAddress(address.getAddress(), server.getPort());
+        leadership.onChange(() -> timers.schedule(0, this::check));
+        check();
+    }
+
+    public synchronized int port() {
+        return address.getPort();
+    }
+
+    /** Returns whether clients can connect now. */
+    public synchronized boolean isOpen() {
+        return open.isPresent();
+    }
+
+    /** Closes the port permanently and sends GOAWAY on open connections. In-flight calls may finish. */
+    @Override
+    public synchronized void close() {
+        stopped = true;
+        shut();
+    }
+
+    /** Waits at most the given time for in-flight calls to finish. Call this after {@link #close}. */
+    void awaitDrained(Duration patience) throws InterruptedException {
+        List<Server> draining;
+        synchronized (this) {
+            draining = List.copyOf(closing);
+        }
+        for (Server server : draining) {
+            if (!server.awaitTermination(patience.toNanos(), TimeUnit.NANOSECONDS)) {
+                log.info("requests are still in flight port={} waitedMillis={}", port(), patience.toMillis());
+            }
+        }
+    }
+
+    /** Closes the port like {@link #close}, and cancels the in-flight calls. */
+    synchronized void closeNow() {
+        close();
+        closing.forEach(Server::shutdownNow);
+        closing.clear();
+    }
+
+    /**
+     * Opens or closes the port as needed. Runs only after a leadership change or at a deadline, so an idle broker does
+     * not wake up.
+     */
+    private synchronized void check() {
+        if (stopped) {
+            return;
+        }
+        View view = leadership.view();
+        if (view.self()) {
+            ledTerm = OptionalLong.of(view.term());
+        }
+        if (view.self() || view.leader().isPresent()) {
+            leaderlessSinceNanos = OptionalLong.empty();
+            boolean lacksMuch = !view.self() && catchUp.isFarBehind();
+            if (lacksMuch && open.isPresent()) {
+                log.info("client port closed until this replica has caught up port={}", address.getPort());
+                shut();
+            } else if (!lacksMuch && open.isEmpty()) {
+                reopen(view);
+            }
+            if (!catchUp.isOver()) {
+                checkIn(CHECK_NANOS);
+            }
+            return;
+        }
+        long nowNanos = timers.nanoTime();
+        if (leaderlessSinceNanos.isEmpty()) {
+            leaderlessSinceNanos = OptionalLong.of(nowNanos);
+        }
+        // If this replica led the current term and no longer does, it has lost its majority, because an election would
+        // have started a new term.
+        boolean lostTheOthers = ledTerm.equals(OptionalLong.of(view.term())) && othersMayLead.getAsBoolean();
+        Duration patience = lostTheOthers ? ISOLATED_LEADER_MAX : LEADERLESS_MAX;
+        long leftNanos = leaderlessSinceNanos.getAsLong() + patience.toNanos() - nowNanos;
+        if (leftNanos > 0) {
+            checkIn(leftNanos);
+        } else if (open.isPresent()) {
+            log.warn(
+                    "client port closed, no leader since millis={} lostTheOthers={} port={}",
+                    patience.toMillis(),
+                    lostTheOthers,
+                    address.getPort());
+            shut();
+        }
+    }
+
+    private void checkIn(long nanos) {
+        nextCheck.ifPresent(MonotonicScheduler.Handle::cancel);
+        nextCheck = Optional.of(timers.schedule(nanos, this::check));
+    }
+
+    private void reopen(View view) {
+        try {
+            open = Optional.of(servers.apply(address).start());
+            log.info("client port open again port={} term={}", address.getPort(), view.term());
+        } catch (IOException e) {
+            // The previous listening socket may not be released yet.
+            log.warn("client port cannot be opened port={} cause={}", address.getPort(), e.toString());
+            checkIn(REOPEN_NANOS);
+        }
+    }
+
+    private void shut() {
+        open.ifPresent(server -> {
+            server.shutdown();
+            endStreams.run();
+            closing.add(server);
+            timers.schedule(DRAIN_NANOS, () -> drained(server));
+        });
+        open = Optional.empty();
+    }
+
+    private synchronized void drained(Server server) {
+        server.shutdownNow();
+        closing.remove(server);
+    }
+}

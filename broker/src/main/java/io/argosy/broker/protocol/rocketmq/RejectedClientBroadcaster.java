@@ -1,0 +1,52 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.RefusedClient;
+import io.argosy.proto.v2.Status;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.session.ClientKey;
+import io.argosy.server.session.ClientRejectionCache;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Notifies the other replicas of a rejected client before the client gets the error, because the client may ask any
+ * replica for the reason.
+ */
+record RejectedClientBroadcaster(
+        Supplier<List<ReplicaId>> others, Function<ReplicaId, RelayConnection> links, MonotonicScheduler timers)
+        implements ClientRejectionCache.PeerNotifier {
+
+    private static final Logger log = LoggerFactory.getLogger(RejectedClientBroadcaster.class);
+
+    /** The maximum wait for the other replicas. Client timeouts are three seconds or more. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    @Override
+    public void share(String client, Status why, Runnable told) {
+        ClientReport report = ClientReport.newBuilder()
+                .setTellsAsked(true)
+                .setTellsUsers(true)
+                .addRefused(RefusedClient.newBuilder()
+                        .setClientId(ClientKey.clientId(client))
+                        .setUser(ClientKey.user(client))
+                        .setCode(why.getCodeValue())
+                        .setReason(why.getMessage()))
+                .build();
+        CompletableFuture<?>[] answers = others.get().stream()
+                .map(replica -> links.apply(replica).report(report).exceptionally(failure -> {
+                    log.debug("could not notify a replica that a client was rejected replica={}", replica, failure);
+                    return null;
+                }))
+                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<Void> all = CompletableFuture.allOf(answers);
+        var unused = all.thenRun(told);
+        timers.schedule(TIMEOUT_NANOS, () -> all.complete(null));
+    }
+}

@@ -1,0 +1,46 @@
+package io.argosy.broker.protocol.stream;
+
+import io.argosy.broker.api.Caller;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The client that opened a stream. Its identity is verified on each use, because a stream may outlive the secret with
+ * which it was opened.
+ */
+record StreamClientIdentity(
+        ClientHeaders headers,
+        Function<ClientHeaders, AuthenticationResult> identities,
+        Supplier<Namespaces> namespaces,
+        ClientConnection connection)
+        implements Caller {
+
+    /** Returns the full name, with its namespace, of a topic or consumer group that the client names. */
+    String fullName(String name) {
+        return namespaces.get().full(headers.namespace(), name);
+    }
+
+    @Override
+    public String ownName(String topic) {
+        return Namespaces.strip(namespaces.get().isolated(headers.namespace()), topic);
+    }
+
+    @Override
+    public String clientId() {
+        return headers.clientId();
+    }
+
+    @Override
+    public AuthenticationResult identity() {
+        return identities.apply(headers);
+    }
+
+    @Override
+    public String address() {
+        return connection.address();
+    }
+}

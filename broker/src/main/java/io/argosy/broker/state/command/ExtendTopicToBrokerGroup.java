@@ -1,0 +1,76 @@
+package io.argosy.broker.state.command;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The command that extends a topic from other broker groups to this one. It has no effect if the name exists. Consumer
+ * groups that already read the topic elsewhere start at its first message here, even if they are configured to start at
+ * the latest offset. One entry creates both the topic and their progress, so no message can come in between. The
+ * package documentation specifies the layout.
+ *
+ * @param settings must include the queue count, retention, full-log policy and permission
+ */
+public record ExtendTopicToBrokerGroup(
+        long timestampMillis, String name, TopicSettings settings, List<Subscriber> readers) implements Command {
+    /** The layout version of CREATE_TOPIC that identifies this command. */
+    private static final byte VERSION = 3;
+
+    public ExtendTopicToBrokerGroup {
+        readers = List.copyOf(readers);
+    }
+
+    /**
+     * A consumer group that already reads the topic in other broker groups.
+     *
+     * @param pulls whether its consumers commit offsets instead of acknowledging messages
+     * @param filters the filters that apply while its consumers are offline
+     */
+    public record Subscriber(String group, boolean pulls, List<RetainedFilter> filters) {
+        public Subscriber {
+            filters = List.copyOf(filters);
+        }
+    }
+
+    /** Returns whether a CREATE_TOPIC payload has the layout version of this command. */
+    public static boolean matches(ByteBuffer payload) {
+        return payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION;
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.CREATE_TOPIC;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        body.writeBytes(CommandStringCodec.encode(name));
+        body.writeBytes(settings.encode());
+        body.writeBytes(ByteBuffer.allocate(4).putInt(readers.size()).array());
+        for (Subscriber reader : readers) {
+            body.writeBytes(CommandStringCodec.encode(reader.group));
+            body.write(reader.pulls ? 1 : 0);
+            body.writeBytes(StoreConsumerFilters.encode(reader.filters));
+        }
+        return CommandCodec.begin(this, VERSION, body.size())
+                .put(body.toByteArray())
+                .flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a CREATE_TOPIC command of version 3 */
+    public static ExtendTopicToBrokerGroup decode(ByteBuffer payload) {
+        return CommandCodec.decode(payload, Kind.CREATE_TOPIC, VERSION, (timestampMillis, rest) -> {
+            String name = CommandStringCodec.get(rest);
+            TopicSettings settings = TopicSettings.decode(rest);
+            List<Subscriber> readers = new ArrayList<>();
+            for (int left = rest.getInt(); left > 0; left--) {
+                readers.add(new Subscriber(
+                        CommandStringCodec.get(rest), rest.get() != 0, StoreConsumerFilters.decodeList(rest)));
+            }
+            return new ExtendTopicToBrokerGroup(timestampMillis, name, settings, readers);
+        });
+    }
+}

@@ -1,0 +1,40 @@
+package io.argosy.broker.state.command;
+
+import io.argosy.wire.batch.CompactBatch;
+import java.nio.ByteBuffer;
+import java.util.stream.LongStream;
+
+/**
+ * The command that enqueues all delayed or half messages of a {@link StorePendingBatch} entry in their original
+ * compact batch. As with {@link ConditionalEnqueue}, only messages that are still pending are enqueued.
+ *
+ * @param firstTicket the ID of the first pending message; the other IDs are consecutive
+ */
+public record ReleasePendingBatch(long timestampMillis, long firstTicket, CompactBatch batch) implements Command {
+
+    public ConditionalEnqueue.PendingDue cause() {
+        return new ConditionalEnqueue.PendingDue(LongStream.range(firstTicket, firstTicket + batch.count())
+                .boxed()
+                .toList());
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.RELEASE_COMPACT;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        ByteBuffer payload = CommandCodec.begin(this, 8 + batch.sizeBytes());
+        return payload.putLong(firstTicket).put(batch.bytes()).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a RELEASE_COMPACT command of a known version */
+    public static ReleasePendingBatch decode(ByteBuffer payload) {
+        return CommandCodec.decode(
+                payload,
+                Kind.RELEASE_COMPACT,
+                (timestampMillis, rest) ->
+                        new ReleasePendingBatch(timestampMillis, rest.getLong(), CompactBatch.of(rest.slice())));
+    }
+}

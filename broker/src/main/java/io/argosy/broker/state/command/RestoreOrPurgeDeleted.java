@@ -1,0 +1,73 @@
+package io.argosy.broker.state.command;
+
+import io.argosy.broker.state.command.UndoWindow.Action;
+import java.nio.ByteBuffer;
+
+/**
+ * The command that restores or purges a soft-deleted topic or consumer group. Its result is an {@link UndoWindow.Result}.
+ *
+ * @param kind {@link Kind#DELETED_TOPIC} or {@link Kind#DELETED_GROUP}
+ * @param id the id of the topic or consumer group
+ * @param untilMillis for {@link Action#REPLACE}: the deadline for restoring the replaced topic or consumer group. For
+ *     {@link Action#GONE}: the restore deadline of this deletion, so that a delayed entry cannot purge a later deletion
+ * @param stamp for a topic and {@link Action#REPLACE}: the modification time of its settings, see
+ *     {@link SettingsTimestamp#ofReplacement}. For a consumer group: the lowest nonce of valid receipt handles, because older
+ *     handles may belong to another consumer group that had the name meanwhile
+ * @param name the name under which the topic or consumer group is restored
+ */
+public record RestoreOrPurgeDeleted(
+        Kind kind, long timestampMillis, int id, Action step, long untilMillis, long stamp, String name)
+        implements Command {
+
+    public static RestoreOrPurgeDeleted ofTopic(
+            long timestampMillis, int topicId, Action step, long untilMillis, long changedMillis, String name) {
+        return new RestoreOrPurgeDeleted(
+                Kind.DELETED_TOPIC, timestampMillis, topicId, step, untilMillis, changedMillis, name);
+    }
+
+    public static RestoreOrPurgeDeleted ofGroup(
+            long timestampMillis, int groupId, Action step, long untilMillis, long handlesFrom, String name) {
+        return new RestoreOrPurgeDeleted(
+                Kind.DELETED_GROUP, timestampMillis, groupId, step, untilMillis, handlesFrom, name);
+    }
+
+    /** Returns a command that purges the soft-deleted topic with this restore deadline. */
+    public static RestoreOrPurgeDeleted purgeTopic(long timestampMillis, int topicId, long untilMillis) {
+        return ofTopic(timestampMillis, topicId, Action.GONE, untilMillis, 0, "");
+    }
+
+    /** Returns a command that purges the soft-deleted consumer group with this restore deadline. */
+    public static RestoreOrPurgeDeleted purgeGroup(long timestampMillis, int groupId, long untilMillis) {
+        return ofGroup(timestampMillis, groupId, Action.GONE, untilMillis, 0, "");
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        byte[] nameBytes = CommandStringCodec.encode(name);
+        return CommandCodec.begin(this, 4 + 1 + 8 + 8 + nameBytes.length)
+                .putInt(id)
+                .put(step.code())
+                .putLong(untilMillis)
+                .putLong(stamp)
+                .put(nameBytes)
+                .flip();
+    }
+
+    /**
+     * @throws IllegalArgumentException if the bytes are not a DELETED_TOPIC or DELETED_GROUP command of a known version
+     */
+    public static RestoreOrPurgeDeleted decode(ByteBuffer payload) {
+        Kind kind = Command.kindOf(payload) == Kind.DELETED_GROUP ? Kind.DELETED_GROUP : Kind.DELETED_TOPIC;
+        return CommandCodec.decode(
+                payload,
+                kind,
+                (timestampMillis, rest) -> new RestoreOrPurgeDeleted(
+                        kind,
+                        timestampMillis,
+                        rest.getInt(),
+                        Action.ofCode(rest.get()),
+                        rest.getLong(),
+                        rest.getLong(),
+                        CommandStringCodec.get(rest)));
+    }
+}

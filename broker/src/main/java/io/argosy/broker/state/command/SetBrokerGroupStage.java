@@ -1,0 +1,47 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+
+/**
+ * The CONFIGURE command that changes the lifecycle stage of the broker group. The package documentation specifies the
+ * layout.
+ *
+ * @param emptyAtIndex for {@link BrokerGroupStage#GONE}: the applied index at which the broker group was found empty. The command
+ *     takes effect only if it is the very next entry, because an entry in between may have stored a message
+ */
+public record SetBrokerGroupStage(long timestampMillis, BrokerGroupStage stage, long emptyAtIndex) implements Command {
+    private static final byte SUBJECT = 2;
+
+    /** Returns whether a CONFIGURE payload targets the broker group rather than a topic. */
+    public static boolean matches(ByteBuffer payload) {
+        return payload.remaining() > HEADER_BYTES && payload.get(payload.position() + HEADER_BYTES) == SUBJECT;
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.CONFIGURE;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        return CommandCodec.begin(this, 1 + 1 + 8)
+                .put(SUBJECT)
+                .put(stage.code())
+                .putLong(emptyAtIndex)
+                .flip();
+    }
+
+    /**
+     * @throws IllegalArgumentException if the bytes are not a CONFIGURE command of the broker group and of a known
+     *     version
+     */
+    public static SetBrokerGroupStage decode(ByteBuffer payload) {
+        return CommandCodec.decode(payload, Kind.CONFIGURE, (timestampMillis, rest) -> {
+            byte subject = rest.get();
+            if (subject != SUBJECT) {
+                throw new IllegalArgumentException("CONFIGURE command of the subject " + subject);
+            }
+            return new SetBrokerGroupStage(timestampMillis, BrokerGroupStage.ofCode(rest.get()), rest.getLong());
+        });
+    }
+}

@@ -1,0 +1,64 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The command that stores pending messages, which are enqueued at their delivery time or when their transaction
+ * commits.
+ *
+ * @param conditions the release condition of each message
+ * @param user the sender, or empty if unknown; only this user's producers receive transaction status checks
+ */
+public record StorePendingMessages(
+        long timestampMillis, List<PendingReleaseCondition> conditions, PublishBatch messages, String user)
+        implements Command {
+
+    private static final byte VERSION = 1;
+
+    /** The layout version that includes the sending user. */
+    private static final byte VERSION_WITH_USER = 2;
+
+    public StorePendingMessages {
+        conditions = List.copyOf(conditions);
+        if (conditions.size() != messages.count()) {
+            throw new IllegalArgumentException(messages.count() + " messages with " + conditions.size() + " times");
+        }
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.HOLD;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        ByteBuffer batch = messages.encode();
+        byte[] by = CommandStringCodec.encode(user);
+        ByteBuffer payload = CommandCodec.begin(
+                this,
+                user.isEmpty() ? VERSION : VERSION_WITH_USER,
+                2 + 8 * conditions.size() + by.length + batch.remaining());
+        payload.putShort((short) conditions.size());
+        conditions.forEach(until -> payload.putLong(until.code()));
+        if (!user.isEmpty()) {
+            payload.put(by);
+        }
+        return payload.put(batch).flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a HOLD command of a known version */
+    public static StorePendingMessages decode(ByteBuffer payload) {
+        boolean namesUser = Command.versionOf(payload) == VERSION_WITH_USER;
+        return CommandCodec.decode(
+                payload, Kind.HOLD, namesUser ? VERSION_WITH_USER : VERSION, (timestampMillis, rest) -> {
+                    List<PendingReleaseCondition> untils = new ArrayList<>();
+                    for (int left = rest.getShort() & 0xffff; left > 0; left--) {
+                        untils.add(PendingReleaseCondition.ofCode(rest.getLong()));
+                    }
+                    String user = namesUser ? CommandStringCodec.get(rest) : "";
+                    return new StorePendingMessages(timestampMillis, untils, PublishBatch.of(rest.slice()), user);
+                });
+    }
+}

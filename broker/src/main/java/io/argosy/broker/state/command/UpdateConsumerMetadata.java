@@ -1,0 +1,63 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The command that sets or deletes consumer records: facts about pull and remoting consumers that must survive a
+ * failover (docs/adr/0035). It needs feature level 14. The package documentation specifies the layout.
+ */
+public record UpdateConsumerMetadata(long timestampMillis, List<Change> changes) implements Command {
+
+    /** The maximum number of changes in one command. */
+    public static final int CHANGES_MAX = 1000;
+
+    /**
+     * An update or deletion of one consumer record.
+     *
+     * @param owner the user that the record counts against. A full table evicts from the user with the most records.
+     * @param value the new value; 0 deletes the record regardless of its owner
+     */
+    public record Change(String owner, UUID digest, long value) {}
+
+    public UpdateConsumerMetadata {
+        if (changes.size() > CHANGES_MAX) {
+            throw new IllegalArgumentException(changes.size() + " changes of consumer records in one command");
+        }
+        changes = List.copyOf(changes);
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.RECORD_CONSUMERS;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        int changesBytes = changes.stream()
+                .mapToInt(change -> CommandStringCodec.encode(change.owner).length + 16 + 8)
+                .sum();
+        ByteBuffer payload = CommandCodec.begin(this, 2 + changesBytes).putShort((short) changes.size());
+        for (Change change : changes) {
+            payload.put(CommandStringCodec.encode(change.owner))
+                    .putLong(change.digest.getMostSignificantBits())
+                    .putLong(change.digest.getLeastSignificantBits())
+                    .putLong(change.value);
+        }
+        return payload.flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a RECORD_CONSUMERS command of a known version */
+    public static UpdateConsumerMetadata decode(ByteBuffer payload) {
+        return CommandCodec.decode(payload, Kind.RECORD_CONSUMERS, (timestampMillis, rest) -> {
+            List<Change> changes = new ArrayList<>();
+            for (int left = rest.getShort(); left > 0; left--) {
+                changes.add(new Change(
+                        CommandStringCodec.get(rest), new UUID(rest.getLong(), rest.getLong()), rest.getLong()));
+            }
+            return new UpdateConsumerMetadata(timestampMillis, changes);
+        });
+    }
+}

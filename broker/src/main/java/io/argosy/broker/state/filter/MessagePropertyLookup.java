@@ -1,0 +1,52 @@
+package io.argosy.broker.state.filter;
+
+import io.argosy.broker.state.message.ProtoMessageValidator;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Looks up the properties of one message by name, for evaluating SQL92 filters. */
+@FunctionalInterface
+public interface MessagePropertyLookup {
+
+    /** The property name of the message's tag. */
+    String TAGS = "TAGS";
+
+    /** The property name of the message's keys, which are separated by spaces. */
+    String KEYS = "KEYS";
+
+    /** The property name of the message ID. */
+    String MESSAGE_ID = "UNIQ_KEY";
+
+    Optional<String> get(String name);
+
+    /** Reads all properties of a scanned message once, and returns a lookup over them. */
+    static MessagePropertyLookup of(ProtoMessageValidator message) {
+        Map<String, String> properties = new HashMap<>();
+        message.userProperties((bytes, keyPosition, keyLength, valuePosition, valueLength) -> {
+            properties.put(text(bytes, keyPosition, keyLength), text(bytes, valuePosition, valueLength));
+            return true;
+        });
+        message.tag().ifPresent(tag -> properties.put(TAGS, tag));
+        if (message.messageIdLength() > 0) {
+            properties.put(MESSAGE_ID, message.messageId());
+        }
+        StringBuilder keys = new StringBuilder();
+        message.keys((bytes, position, length) -> {
+            keys.append(keys.isEmpty() ? "" : " ").append(text(bytes, position, length));
+            return true;
+        });
+        if (!keys.isEmpty()) {
+            properties.put(KEYS, keys.toString());
+        }
+        return name -> Optional.ofNullable(properties.get(name));
+    }
+
+    private static String text(ByteBuffer bytes, int position, int length) {
+        byte[] copy = new byte[length];
+        bytes.get(position, copy);
+        return new String(copy, StandardCharsets.UTF_8);
+    }
+}

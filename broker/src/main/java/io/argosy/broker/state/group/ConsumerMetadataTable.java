@@ -1,0 +1,144 @@
+package io.argosy.broker.state.group;
+
+import static java.util.Objects.requireNonNull;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.UpdateConsumerMetadata;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.broker.state.store.StoreWriteBuffer;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * Stores facts about pull and remoting consumers that must survive a failover. It is a bounded map from a hash (digest)
+ * to a number, which only the leader layer interprets (docs/adr/0035). The applier thread writes; any thread reads one
+ * record under the lock.
+ *
+ * <p>A record's owner is the user who last changed it. A full table evicts the oldest record of the owner with the most
+ * records, so one user cannot displace the others.
+ *
+ * <p>A record is stored in {@link Family#META} under {@code consumer:}, its digest (16) and its owner (UTF-8). The
+ * value is the number (8) and the record's position in the order of eviction (8).
+ */
+public final class ConsumerMetadataTable implements CommandApplier {
+
+    /**
+     * The maximum number of records, each about 200 bytes. Replicas must agree on the limit, so changing it needs a
+     * feature level.
+     */
+    static final int RECORDS_MAX = 50_000;
+
+    private static final byte[] PREFIX = "consumer:".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PREFIX_END = "consumer;".getBytes(StandardCharsets.US_ASCII);
+
+    private record Row(UpdateConsumerMetadata.Change change, long order) {}
+
+    private final Map<UUID, UpdateConsumerMetadata.Change> byDigest = new HashMap<>();
+
+    /** Each owner's records, the oldest first. */
+    private final Map<String, Set<UUID>> byOwner = new TreeMap<>();
+
+    private final StoreWriteBuffer unwritten = new StoreWriteBuffer(Family.META);
+
+    /** Loads the persisted state from the store. */
+    public ConsumerMetadataTable(StateStore store) {
+        reload(store);
+    }
+
+    /** Returns the value of the record with this digest, or 0 if there is none. */
+    public synchronized long get(UUID digest) {
+        UpdateConsumerMetadata.Change record = byDigest.get(digest);
+        return record == null ? 0 : record.value();
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.RECORD_CONSUMERS);
+    }
+
+    @Override
+    public synchronized void reload(StateStore store) {
+        byDigest.clear();
+        byOwner.clear();
+        unwritten.clear();
+        List<Row> rows = new ArrayList<>();
+        store.scan(Family.META, PREFIX, PREFIX_END, (key, value) -> {
+            ByteBuffer name = ByteBuffer.wrap(key).position(PREFIX.length);
+            UUID digest = new UUID(name.getLong(), name.getLong());
+            String owner = StandardCharsets.UTF_8.decode(name).toString();
+            ByteBuffer fields = ByteBuffer.wrap(value);
+            rows.add(new Row(new UpdateConsumerMetadata.Change(owner, digest, fields.getLong()), fields.getLong()));
+            return true;
+        });
+        rows.sort(Comparator.comparingLong(Row::order));
+        rows.forEach(row -> add(row.change));
+    }
+
+    @Override
+    public synchronized Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        long order = entry.index() * UpdateConsumerMetadata.CHANGES_MAX;
+        for (UpdateConsumerMetadata.Change change :
+                UpdateConsumerMetadata.decode(payload).changes()) {
+            delete(change.digest());
+            if (change.value() != 0) {
+                add(change);
+                ByteBuffer value =
+                        ByteBuffer.allocate(16).putLong(change.value()).putLong(order);
+                unwritten.put(key(change), value.array());
+            }
+            order++;
+            if (byDigest.size() > RECORDS_MAX) {
+                delete(Collections.max(byOwner.values(), Comparator.comparingInt(Set::size))
+                        .iterator()
+                        .next());
+            }
+        }
+        return NO_RESULT;
+    }
+
+    private void add(UpdateConsumerMetadata.Change record) {
+        byDigest.put(record.digest(), record);
+        byOwner.computeIfAbsent(record.owner(), first -> new LinkedHashSet<>()).add(record.digest());
+    }
+
+    private void delete(UUID digest) {
+        UpdateConsumerMetadata.Change record = byDigest.remove(digest);
+        if (record == null) {
+            return;
+        }
+        Set<UUID> owned = requireNonNull(byOwner.get(record.owner()));
+        owned.remove(digest);
+        if (owned.isEmpty()) {
+            byOwner.remove(record.owner());
+        }
+        unwritten.delete(key(record));
+    }
+
+    @Override
+    public synchronized void index(StateStore.Batch batch) {
+        unwritten.drainTo(batch);
+    }
+
+    private static byte[] key(UpdateConsumerMetadata.Change change) {
+        byte[] owner = change.owner().getBytes(StandardCharsets.UTF_8);
+        return ByteBuffer.allocate(PREFIX.length + 16 + owner.length)
+                .put(PREFIX)
+                .putLong(change.digest().getMostSignificantBits())
+                .putLong(change.digest().getLeastSignificantBits())
+                .put(owner)
+                .array();
+    }
+}

@@ -1,0 +1,181 @@
+package io.argosy.broker.state.message;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+
+/**
+ * Converts a stored message into the bytes delivered to a consumer. Thread-safe.
+ *
+ * <p>Broker-assigned fields are appended to the existing system_properties field, whose length prefix is adjusted;
+ * everything else is copied unchanged. A second system_properties field would be simpler but wrong: some clients'
+ * parsers replace a repeated sub-message instead of merging it, and would lose the tag, keys and id. A second topic
+ * field is safe, and is added if the consumer uses another topic name than the producer did.
+ *
+ * <p>Zero values are written explicitly. The last occurrence of a field wins, so this overwrites any value that a
+ * client sent by mistake.
+ */
+public final class DeliveredMessageEncoder {
+
+    /** The number of the message field in both ReceiveMessageResponse and PullMessageResponse. */
+    private static final int RESPONSE_MESSAGE = 2;
+
+    private static final int TOPIC = 1;
+    private static final int RESOURCE_NAME = 2;
+    private static final int SYSTEM_PROPERTIES = 3;
+    private static final int BODY_DIGEST = 4;
+    private static final int BODY_ENCODING = 5;
+    private static final int MESSAGE_TYPE = 6;
+    private static final int BORN_TIMESTAMP = 7;
+    private static final int STORE_TIMESTAMP = 9;
+    private static final int STORE_HOST = 10;
+    private static final int RECEIPT_HANDLE = 12;
+    private static final int QUEUE_ID = 13;
+    private static final int QUEUE_OFFSET = 14;
+    private static final int INVISIBLE_DURATION = 15;
+    private static final int DELIVERY_ATTEMPT = 16;
+
+    private static final int ENCODING_IDENTITY = 1;
+    private static final int DIGEST_MD5 = 2;
+    private static final byte[] NONE = {};
+    private static final byte[] HEX = "0123456789ABCDEF".getBytes(StandardCharsets.US_ASCII);
+
+    /** An upper bound of the encoded size of all added fields except strings. */
+    private static final int FIXED_BYTES_MAX = 256;
+
+    private final String storeHost;
+    private final ThreadLocal<MessageDigest> md5 = ThreadLocal.withInitial(DeliveredMessageEncoder::newMd5);
+
+    /** @param storeHost the store host reported to consumers, which is deliberately the same on all replicas */
+    public DeliveredMessageEncoder(String storeHost) {
+        this.storeHost = storeHost;
+    }
+
+    /**
+     * Encodes a stored message for delivery, as a serialized apache.rocketmq.v2.Message.
+     *
+     * @param stored one message, from position to limit, that {@link ProtoMessageValidator} validated when it was sent
+     */
+    public ByteString message(ByteBuffer stored, DeliveryMetadata facts) {
+        return encode(stored, facts, false);
+    }
+
+    /**
+     * Encodes a message as {@link #message} does, and wraps it as field 2 of a ReceiveMessageResponse or
+     * PullMessageResponse.
+     */
+    public ByteString response(ByteBuffer stored, DeliveryMetadata facts) {
+        return encode(stored, facts, true);
+    }
+
+    private ByteString encode(ByteBuffer stored, DeliveryMetadata facts, boolean wrapped) {
+        ProtoMessageValidator scan = new ProtoMessageValidator();
+        if (!scan.scan(stored)) {
+            throw new IllegalStateException("stored message is corrupt: " + scan.problem());
+        }
+        try {
+            return splice(stored, scan, facts, wrapped);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // unreachable: the arrays are large enough
+        }
+    }
+
+    private ByteString splice(ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata facts, boolean wrapped)
+            throws IOException {
+        byte[] addition = new byte
+                [FIXED_BYTES_MAX
+                        + 3 * storeHost.length()
+                        + 3 * facts.receiptHandle().map(String::length).orElse(0)];
+        CodedOutputStream added = CodedOutputStream.newInstance(addition);
+        write(added, stored, scan, facts);
+        int additionBytes = added.getTotalBytesWritten();
+
+        boolean hasSystem = scan.systemPosition() != ProtoMessageValidator.ABSENT;
+        int headEnd = hasSystem ? scan.systemFieldPosition() : stored.limit();
+        int oldSystemBytes = hasSystem ? scan.systemEnd() - scan.systemPosition() : 0;
+        int systemBytes = oldSystemBytes + additionBytes;
+        int headBytes = headEnd - stored.position();
+        int tailBytes = hasSystem ? stored.limit() - scan.systemEnd() : 0;
+        byte[] topic = facts.topic().isEmpty() || scan.topicEquals(facts.topic())
+                ? NONE
+                : facts.topic().getBytes(StandardCharsets.UTF_8);
+        int resourceBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME, topic);
+        int topicBytes = topic.length == 0 ? 0 : ProtoFieldWriter.size(TOPIC, resourceBytes);
+        int messageBytes = headBytes + ProtoFieldWriter.size(SYSTEM_PROPERTIES, systemBytes) + tailBytes + topicBytes;
+        byte[] result = new byte[wrapped ? ProtoFieldWriter.size(RESPONSE_MESSAGE, messageBytes) : messageBytes];
+        CodedOutputStream out = CodedOutputStream.newInstance(result);
+        if (wrapped) {
+            ProtoFieldWriter.begin(out, RESPONSE_MESSAGE, messageBytes);
+        }
+        ProtoFieldWriter.copy(stored, stored.position(), headBytes, out);
+        ProtoFieldWriter.begin(out, SYSTEM_PROPERTIES, systemBytes);
+        ProtoFieldWriter.copy(stored, hasSystem ? scan.systemPosition() : stored.limit(), oldSystemBytes, out);
+        out.write(addition, 0, additionBytes);
+        ProtoFieldWriter.copy(stored, hasSystem ? scan.systemEnd() : stored.limit(), tailBytes, out);
+        if (topicBytes > 0) {
+            ProtoFieldWriter.begin(out, TOPIC, resourceBytes);
+            out.writeByteArray(RESOURCE_NAME, topic);
+        }
+        out.checkNoSpaceLeft();
+        // No other code has the array, so it is safe to wrap it.
+        return UnsafeByteOperations.unsafeWrap(result);
+    }
+
+    private void write(CodedOutputStream out, ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata facts)
+            throws IOException {
+        ProtoFieldWriter.begin(out, BODY_DIGEST, 2 + 2 + 32);
+        out.writeEnum(1, DIGEST_MD5);
+        out.writeByteArray(2, md5Hex(stored, scan));
+        if (scan.bodyEncoding() == 0) {
+            out.writeEnum(BODY_ENCODING, ENCODING_IDENTITY);
+        }
+        if (scan.messageType() == ProtoMessageValidator.TYPE_UNSPECIFIED) {
+            out.writeEnum(MESSAGE_TYPE, scan.derivedType());
+        }
+        if (!scan.hasBornTimestamp()) {
+            ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP, facts.storeTimestampMillis());
+        }
+        ProtoFieldWriter.writeTime(out, STORE_TIMESTAMP, facts.storeTimestampMillis());
+        out.writeString(STORE_HOST, storeHost);
+        if (facts.receiptHandle().isPresent()) {
+            out.writeString(RECEIPT_HANDLE, facts.receiptHandle().get());
+        }
+        out.writeInt32(QUEUE_ID, facts.queueId());
+        out.writeInt64(QUEUE_OFFSET, facts.queueOffset());
+        if (facts.invisibleDuration().isPresent()) {
+            Duration invisible = facts.invisibleDuration().get();
+            ProtoFieldWriter.writeTime(out, INVISIBLE_DURATION, invisible.getSeconds(), invisible.getNano());
+        }
+        out.writeInt32(DELIVERY_ATTEMPT, facts.deliveryAttempt());
+    }
+
+    private byte[] md5Hex(ByteBuffer stored, ProtoMessageValidator scan) {
+        MessageDigest digest = md5.get();
+        digest.reset();
+        if (scan.bodyLength() > 0) {
+            digest.update(stored.slice(scan.bodyPosition(), scan.bodyLength()));
+        }
+        byte[] sum = digest.digest();
+        byte[] hex = new byte[sum.length * 2];
+        for (int i = 0; i < sum.length; i++) {
+            hex[2 * i] = HEX[(sum[i] >> 4) & 15];
+            hex[2 * i + 1] = HEX[sum[i] & 15];
+        }
+        return hex;
+    }
+
+    private static MessageDigest newMd5() {
+        try {
+            return MessageDigest.getInstance("MD5");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has MD5", e);
+        }
+    }
+}

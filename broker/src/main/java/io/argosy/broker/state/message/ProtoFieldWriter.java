@@ -1,0 +1,51 @@
+package io.argosy.broker.state.message;
+
+import com.google.protobuf.CodedOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** Writes length-delimited protobuf fields without building message objects. */
+final class ProtoFieldWriter {
+
+    private ProtoFieldWriter() {}
+
+    /** Returns the size of a field with this much content, including its tag and length. */
+    static int size(int number, int contentBytes) {
+        return CodedOutputStream.computeTagSize(number)
+                + CodedOutputStream.computeUInt32SizeNoTag(contentBytes)
+                + contentBytes;
+    }
+
+    /** Writes the tag and length of a field. The caller writes the content. */
+    static void begin(CodedOutputStream out, int number, int contentBytes) throws IOException {
+        out.writeTag(number, ProtobufFieldCursor.LENGTH);
+        out.writeUInt32NoTag(contentBytes);
+    }
+
+    static void copy(ByteBuffer from, int position, int length, CodedOutputStream out) throws IOException {
+        if (length > 0) {
+            out.write(from.slice(position, length));
+        }
+    }
+
+    /** Writes epoch milliseconds as a {@code Timestamp} field. */
+    static void writeTime(CodedOutputStream out, int number, long millis) throws IOException {
+        writeTime(out, number, Math.floorDiv(millis, 1000L), Math.floorMod(millis, 1000) * 1_000_000);
+    }
+
+    /** Writes a {@code Timestamp} or {@code Duration} field; both have the same layout. */
+    static void writeTime(CodedOutputStream out, int number, long seconds, int nanos) throws IOException {
+        begin(out, number, timeBytes(seconds, nanos));
+        out.writeInt64(1, seconds);
+        out.writeInt32(2, nanos);
+    }
+
+    /** Returns the content size of the {@code Timestamp} for these epoch milliseconds. */
+    static int timeBytes(long millis) {
+        return timeBytes(Math.floorDiv(millis, 1000L), Math.floorMod(millis, 1000) * 1_000_000);
+    }
+
+    private static int timeBytes(long seconds, int nanos) {
+        return CodedOutputStream.computeInt64Size(1, seconds) + CodedOutputStream.computeInt32Size(2, nanos);
+    }
+}

@@ -1,0 +1,678 @@
+package io.argosy.broker.state.message;
+
+import io.argosy.wire.batch.BytesHash;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates a serialized apache.rocketmq.v2.Message and locates its fields, without deserializing it. One instance can
+ * scan many messages in turn; not thread-safe. Positions are absolute in the scanned buffer, and {@link #ABSENT} marks
+ * a missing field.
+ *
+ * <p>The scan is stricter than a protobuf parser, because accepted bytes are stored verbatim and every client must be
+ * able to parse them. It rejects a repeated topic, body, system_properties or sub-message of system_properties (some
+ * parsers merge them and others replace them), known fields with the wrong wire type, protobuf groups, and invalid
+ * UTF-8 strings (which no consumer could ever parse).
+ */
+public final class ProtoMessageValidator {
+
+    public static final int ABSENT = -1;
+
+    /** Values of apache.rocketmq.v2.MessageType. */
+    public static final int TYPE_UNSPECIFIED = 0;
+
+    public static final int TYPE_NORMAL = 1;
+    public static final int TYPE_FIFO = 2;
+    public static final int TYPE_DELAY = 3;
+    public static final int TYPE_TRANSACTION = 4;
+    public static final int TYPE_LITE = 5;
+    public static final int TYPE_PRIORITY = 6;
+
+    private static final int VARINT = ProtobufFieldCursor.VARINT;
+    private static final int FIXED64 = ProtobufFieldCursor.FIXED64;
+    private static final int LENGTH = ProtobufFieldCursor.LENGTH;
+    private static final int FIXED32 = ProtobufFieldCursor.FIXED32;
+
+    private static final int USER_PROPERTIES = 2;
+    private static final int TAG = 1;
+    private static final int KEYS = 2;
+
+    /** The two-byte protobuf tag of message_group (field 17, length-delimited). */
+    private static final short MESSAGE_GROUP_TAG = (short) 0x8a01;
+
+    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+
+    private ByteBuffer in = NOTHING;
+    private int at;
+    private int limit;
+    private @Nullable String problem;
+
+    private int messagePosition;
+    private int messageEnd;
+    private int topicPosition;
+    private int topicLength;
+    private int namespacePosition;
+    private int namespaceLength;
+    private int userPropertyCount;
+    private int userPropertyBytes;
+    private int systemFieldPosition;
+    private int systemPosition;
+    private int systemEnd;
+    private int bodyPosition;
+    private int bodyLength;
+    private int tagPosition;
+    private int tagLength;
+    private int keyCount;
+    private int keyBytes;
+    private int messageIdPosition;
+    private int messageIdLength;
+    private int groupPosition;
+    private int groupLength;
+    private int liteTopicPosition;
+    private int liteTopicLength;
+    private int bodyEncoding;
+    private int messageType;
+    private int queueId;
+    private int systemFieldsSeen;
+
+    /**
+     * Scans the buffer from position to limit without moving its position, and returns whether it holds a valid
+     * message.
+     */
+    public boolean scan(ByteBuffer bytes) {
+        return scan(bytes, bytes.position(), bytes.remaining());
+    }
+
+    /**
+     * Scans one message in a range of the buffer.
+     *
+     * @param bytes the buffer, which is referenced until the next scan and must not change meanwhile
+     * @return whether the message is valid; if not, only {@link #problem()} may be called
+     */
+    public boolean scan(ByteBuffer bytes, int position, int length) {
+        in = bytes;
+        at = position;
+        limit = position + length;
+        problem = null;
+        messagePosition = position;
+        messageEnd = limit;
+        topicPosition = namespacePosition = systemFieldPosition = systemPosition = bodyPosition = ABSENT;
+        tagPosition = messageIdPosition = groupPosition = liteTopicPosition = ABSENT;
+        topicLength = namespaceLength = bodyLength = tagLength = messageIdLength = groupLength = liteTopicLength = 0;
+        systemEnd = ABSENT;
+        userPropertyCount = userPropertyBytes = keyCount = keyBytes = 0;
+        bodyEncoding = messageType = 0;
+        queueId = ABSENT;
+        systemFieldsSeen = 0;
+        while (problem == null && at < limit) {
+            messageField();
+        }
+        return problem == null;
+    }
+
+    /**
+     * Scans the attributes of one message in a compact batch. Only user_properties entries and the tag, keys and
+     * message_group fields of system_properties are allowed.
+     *
+     * @return whether the attributes are valid; if not, only {@link #problem()} may be called
+     */
+    public boolean scanAttributes(
+            ByteBuffer bytes, int propertiesPosition, int propertiesLength, int systemFields, int systemLength) {
+        scan(bytes, propertiesPosition, 0);
+        limit = messageEnd = propertiesPosition + propertiesLength;
+        while (problem == null && at < limit) {
+            int tag = fieldTag();
+            if (problem == null && tag != (USER_PROPERTIES << 3 | LENGTH)) {
+                fail("field " + (tag >>> 3) + " among user properties");
+            } else {
+                userProperty();
+            }
+        }
+        if (problem == null) {
+            at = systemPosition = systemFields;
+            limit = systemEnd = systemFields + systemLength;
+        }
+        while (problem == null && at < limit) {
+            int field = in.get(at) & 0xff;
+            boolean isGroup = at + 1 < limit && in.getShort(at) == MESSAGE_GROUP_TAG;
+            if (field != (TAG << 3 | LENGTH) && field != (KEYS << 3 | LENGTH) && !isGroup) {
+                fail("field " + (field >>> 3) + " beside tag and keys");
+            } else {
+                systemField();
+            }
+        }
+        return problem == null;
+    }
+
+    private void messageField() {
+        int fieldPosition = at;
+        int tag = fieldTag();
+        switch (tag >>> 3) {
+            case 1 -> {
+                if (expect(tag, LENGTH, "topic")) {
+                    once(topicPosition, "topic");
+                    resource();
+                }
+            }
+            case 2 -> {
+                if (expect(tag, LENGTH, "user_properties")) {
+                    userProperty();
+                }
+            }
+            case 3 -> {
+                if (expect(tag, LENGTH, "system_properties")) {
+                    once(systemPosition, "system_properties");
+                    systemFieldPosition = fieldPosition;
+                    systemProperties();
+                }
+            }
+            case 4 -> {
+                if (expect(tag, LENGTH, "body")) {
+                    once(bodyPosition, "body");
+                    bodyLength = length();
+                    bodyPosition = at;
+                    at += bodyLength;
+                }
+            }
+            default -> skip(tag);
+        }
+    }
+
+    private void resource() {
+        int outer = enter();
+        topicPosition = at;
+        topicLength = 0;
+        while (problem == null && at < limit) {
+            int tag = fieldTag();
+            switch (tag >>> 3) {
+                case 1 -> {
+                    namespaceLength = string(tag, "topic.resource_namespace");
+                    namespacePosition = at - namespaceLength;
+                }
+                case 2 -> {
+                    topicLength = string(tag, "topic.name");
+                    topicPosition = at - topicLength;
+                }
+                default -> skip(tag);
+            }
+        }
+        limit = outer;
+    }
+
+    private void userProperty() {
+        int outer = enter();
+        int keyLength = 0;
+        int valueLength = 0;
+        while (problem == null && at < limit) {
+            int tag = fieldTag();
+            switch (tag >>> 3) {
+                case 1 -> keyLength = string(tag, "user_properties.key");
+                case 2 -> valueLength = string(tag, "user_properties.value");
+                default -> skip(tag);
+            }
+        }
+        userPropertyCount++;
+        userPropertyBytes += keyLength + valueLength;
+        limit = outer;
+    }
+
+    private void systemProperties() {
+        int outer = enter();
+        systemPosition = at;
+        systemEnd = limit;
+        while (problem == null && at < limit) {
+            systemField();
+        }
+        limit = outer;
+    }
+
+    private void systemField() {
+        int tag = fieldTag();
+        int field = tag >>> 3;
+        switch (field) {
+            case 1 -> {
+                tagLength = string(tag, "tag");
+                tagPosition = at - tagLength;
+            }
+            case 2 -> {
+                keyBytes += string(tag, "keys");
+                keyCount++;
+            }
+            case 3 -> {
+                messageIdLength = string(tag, "message_id");
+                messageIdPosition = at - messageIdLength;
+            }
+            case 17 -> {
+                groupLength = string(tag, "message_group");
+                groupPosition = at - groupLength;
+            }
+            case 21 -> {
+                liteTopicLength = string(tag, "lite_topic");
+                liteTopicPosition = at - liteTopicLength;
+            }
+            case 8, 10, 12, 18 -> {
+                if (expect(tag, LENGTH, "a text in system_properties")) {
+                    string("system_properties");
+                }
+            }
+            case 4 -> subMessage(tag, 1);
+            case 7, 9, 11, 15, 19 -> subMessage(tag, 2);
+            case 20 -> deadLetterQueue(tag);
+            case 5 -> bodyEncoding = (int) number(tag);
+            case 6 -> messageType = (int) number(tag);
+            case 13 -> queueId = (int) number(tag);
+            case 14, 16, 22 -> number(tag);
+            default -> skip(tag);
+        }
+        if (field < 32) {
+            systemFieldsSeen |= 1 << field;
+        }
+    }
+
+    /**
+     * Validates a Digest, Timestamp or Duration. Each has two fields: the first {@code varints} are numbers, and the
+     * rest are strings.
+     */
+    private void subMessage(int outerTag, int varints) {
+        onceInSystem(outerTag);
+        if (!expect(outerTag, LENGTH, "a message in system_properties")) {
+            return;
+        }
+        int outer = enter();
+        while (problem == null && at < limit) {
+            int tag = fieldTag();
+            int field = tag >>> 3;
+            if (field > 2) {
+                skip(tag);
+            } else if (field <= varints) {
+                number(tag);
+            } else {
+                string(tag, "digest");
+            }
+        }
+        limit = outer;
+    }
+
+    private void deadLetterQueue(int outerTag) {
+        onceInSystem(outerTag);
+        if (!expect(outerTag, LENGTH, "dead_letter_queue")) {
+            return;
+        }
+        int outer = enter();
+        while (problem == null && at < limit) {
+            int tag = fieldTag();
+            if (tag >>> 3 > 2) {
+                skip(tag);
+            } else {
+                string(tag, "dead_letter_queue");
+            }
+        }
+        limit = outer;
+    }
+
+    // ---- low-level parsing ----
+
+    private void fail(String text) {
+        if (problem == null) {
+            problem = text + " at byte " + (at - messagePosition);
+        }
+        at = limit;
+    }
+
+    private void once(int seen, String field) {
+        if (seen != ABSENT) {
+            fail("a second field " + field);
+        }
+    }
+
+    private void onceInSystem(int tag) {
+        if ((systemFieldsSeen & (1 << (tag >>> 3))) != 0) {
+            fail("a second field " + (tag >>> 3) + " in system_properties");
+        }
+    }
+
+    private boolean expect(int tag, int wireType, String field) {
+        if ((tag & 7) != wireType) {
+            fail("wire type " + (tag & 7) + " for " + field);
+            return false;
+        }
+        return true;
+    }
+
+    /** Enters a length-delimited field by setting the limit to its end, and returns the previous limit. */
+    private int enter() {
+        int outer = limit;
+        int length = length();
+        if (problem == null) {
+            limit = at + length;
+        }
+        return outer;
+    }
+
+    private int fieldTag() {
+        long tag = varint();
+        if (tag >>> 3 == 0 || tag >>> 32 != 0) {
+            fail("field number " + (tag >>> 3));
+            return LENGTH | (1 << 30);
+        }
+        return (int) tag;
+    }
+
+    private long number(int tag) {
+        if ((tag & 7) != VARINT) {
+            // Avoid expect() here, because it would build the error string for every message.
+            fail("wire type " + (tag & 7) + " for field " + (tag >>> 3));
+            return 0;
+        }
+        return varint();
+    }
+
+    private long varint() {
+        long value = 0;
+        for (int shift = 0; shift < 64; shift += 7) {
+            if (at >= limit) {
+                fail("truncated number");
+                return 0;
+            }
+            byte b = in.get(at++);
+            value |= (long) (b & 0x7f) << shift;
+            if (b >= 0) {
+                return value;
+            }
+        }
+        fail("number of more than ten bytes");
+        return 0;
+    }
+
+    private int length() {
+        long length = varint();
+        if (length < 0 || length > limit - at) {
+            fail("length " + length + " beyond the end");
+            return 0;
+        }
+        return (int) length;
+    }
+
+    /** Validates and skips a string field, and returns its length. */
+    private int string(String field) {
+        int length = length();
+        if (!Utf8Validator.valid(in, at, length)) {
+            fail(field + " is not UTF-8");
+            return 0;
+        }
+        at += length;
+        return length;
+    }
+
+    /** Checks that the field is length-delimited, then reads it like {@link #string(String)}. */
+    private int string(int tag, String field) {
+        return expect(tag, LENGTH, field) ? string(field) : 0;
+    }
+
+    private void skip(int tag) {
+        switch (tag & 7) {
+            case VARINT -> varint();
+            case FIXED64 -> skipBytes(8);
+            case LENGTH -> skipBytes(length());
+            case FIXED32 -> skipBytes(4);
+            default -> fail("wire type " + (tag & 7));
+        }
+    }
+
+    private void skipBytes(int count) {
+        if (count > limit - at) {
+            fail("truncated field");
+        } else {
+            at += count;
+        }
+    }
+
+    // ---- results of the last scan ----
+
+    /** Returns why the last scan failed; empty if it succeeded. */
+    public String problem() {
+        return problem == null ? "" : problem;
+    }
+
+    /** Returns the scanned buffer. */
+    public ByteBuffer bytes() {
+        return in;
+    }
+
+    public int messagePosition() {
+        return messagePosition;
+    }
+
+    public int messageLength() {
+        return messageEnd - messagePosition;
+    }
+
+    /** Returns the topic name; empty if the message has none. */
+    public String topic() {
+        return topicPosition == ABSENT ? "" : text(topicPosition, topicLength);
+    }
+
+    /** Returns whether the topic name equals the given UTF-8 bytes. */
+    public boolean topicEquals(ByteBuffer other, int position, int length) {
+        return topicLength == length
+                && (length == 0 || in.slice(topicPosition, length).mismatch(other.slice(position, length)) == ABSENT);
+    }
+
+    /** Returns whether the topic name equals the given ASCII name, without allocating a string. */
+    public boolean topicEquals(String name) {
+        if (topicLength != name.length()) {
+            return false;
+        }
+        for (int i = 0; i < topicLength; i++) {
+            if (in.get(topicPosition + i) != name.charAt(i)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    public int topicPosition() {
+        return topicPosition;
+    }
+
+    public int topicLength() {
+        return topicLength;
+    }
+
+    public String namespace() {
+        return namespacePosition == ABSENT ? "" : text(namespacePosition, namespaceLength);
+    }
+
+    public int userPropertyCount() {
+        return userPropertyCount;
+    }
+
+    /** Returns the total UTF-8 size of all user property keys and values. */
+    public int userPropertyBytes() {
+        return userPropertyBytes;
+    }
+
+    /** Returns the position of the protobuf tag of the system_properties field, or {@link #ABSENT}. */
+    public int systemFieldPosition() {
+        return systemFieldPosition;
+    }
+
+    /** Returns the position of the content of system_properties. */
+    public int systemPosition() {
+        return systemPosition;
+    }
+
+    /** Returns the position after the last byte of system_properties. */
+    public int systemEnd() {
+        return systemEnd;
+    }
+
+    /** Returns whether system_properties contains the field with this number. */
+    public boolean hasSystemField(int number) {
+        return (systemFieldsSeen & (1 << number)) != 0;
+    }
+
+    public int bodyPosition() {
+        return bodyPosition;
+    }
+
+    /** Returns the body size in bytes; 0 if there is no body. */
+    public int bodyLength() {
+        return bodyLength;
+    }
+
+    public Optional<String> tag() {
+        return optionalText(tagPosition, tagLength);
+    }
+
+    public int tagLength() {
+        return tagLength;
+    }
+
+    /** Returns the {@link BytesHash#ofTag} of the tag, or 0 if there is no tag. */
+    public int tagHash() {
+        return tagLength == 0 ? 0 : BytesHash.ofTag(in, tagPosition, tagLength);
+    }
+
+    /** Returns the hash of the message group, or 0 if there is none, like {@link SystemPropertyReader#groupHashOf}. */
+    public int groupHash() {
+        return groupLength == 0 ? 0 : BytesHash.ofTag(in, groupPosition, groupLength);
+    }
+
+    public int keyCount() {
+        return keyCount;
+    }
+
+    /** Returns the total UTF-8 size of all message keys. */
+    public int keyBytes() {
+        return keyBytes;
+    }
+
+    public String messageId() {
+        return messageIdPosition == ABSENT ? "" : text(messageIdPosition, messageIdLength);
+    }
+
+    public int messageIdPosition() {
+        return messageIdPosition;
+    }
+
+    public int messageIdLength() {
+        return messageIdLength;
+    }
+
+    public Optional<String> messageGroup() {
+        return optionalText(groupPosition, groupLength);
+    }
+
+    public Optional<String> liteTopic() {
+        return optionalText(liteTopicPosition, liteTopicLength);
+    }
+
+    /** Returns the apache.rocketmq.v2.Encoding number of the body; 0 if unspecified. */
+    public int bodyEncoding() {
+        return bodyEncoding;
+    }
+
+    /** Returns the apache.rocketmq.v2.MessageType number that the client declared; 0 if unspecified. */
+    public int messageType() {
+        return messageType;
+    }
+
+    /**
+     * Infers the message type from the other fields. A transactional message cannot be distinguished from a normal one
+     * this way.
+     */
+    public int derivedType() {
+        if (hasDeliveryTimestamp()) {
+            return TYPE_DELAY;
+        }
+        if (groupLength > 0) {
+            return TYPE_FIFO;
+        }
+        if (liteTopicLength > 0) {
+            return TYPE_LITE;
+        }
+        return hasPriority() ? TYPE_PRIORITY : TYPE_NORMAL;
+    }
+
+    public boolean hasDeliveryTimestamp() {
+        return hasSystemField(11);
+    }
+
+    public boolean hasBornTimestamp() {
+        return hasSystemField(7);
+    }
+
+    public boolean hasPriority() {
+        return hasSystemField(22);
+    }
+
+    /** Returns the queue id that the client requested, which may be out of range, or {@link #ABSENT}. */
+    public int queueId() {
+        return queueId;
+    }
+
+    /** Visits the user properties in wire order. A key may occur twice, in which case the last value applies. */
+    public void userProperties(PairVisitor visitor) {
+        ProtobufFieldCursor cursor = new ProtobufFieldCursor(in, messagePosition, messageEnd);
+        while (cursor.next()) {
+            if (cursor.field != 2) {
+                continue;
+            }
+            ProtobufFieldCursor pair = new ProtobufFieldCursor(in, cursor.valuePosition, cursor.valueEnd);
+            int keyPosition = cursor.valuePosition;
+            int keyLength = 0;
+            int valuePosition = cursor.valuePosition;
+            int valueLength = 0;
+            while (pair.next()) {
+                if (pair.field == 1) {
+                    keyPosition = pair.valuePosition;
+                    keyLength = pair.valueEnd - pair.valuePosition;
+                } else if (pair.field == 2) {
+                    valuePosition = pair.valuePosition;
+                    valueLength = pair.valueEnd - pair.valuePosition;
+                }
+            }
+            if (!visitor.visit(in, keyPosition, keyLength, valuePosition, valueLength)) {
+                return;
+            }
+        }
+    }
+
+    /** Visits the message keys in order. */
+    public void keys(RangeVisitor visitor) {
+        if (systemPosition == ABSENT) {
+            return;
+        }
+        ProtobufFieldCursor cursor = new ProtobufFieldCursor(in, systemPosition, systemEnd);
+        while (cursor.next()) {
+            if (cursor.field == 2 && !visitor.visit(in, cursor.valuePosition, cursor.valueEnd - cursor.valuePosition)) {
+                return;
+            }
+        }
+    }
+
+    /** Visits a byte range, and returns whether to continue. */
+    @FunctionalInterface
+    public interface RangeVisitor {
+        boolean visit(ByteBuffer bytes, int position, int length);
+    }
+
+    /** Visits the byte ranges of a key and its value, and returns whether to continue. */
+    @FunctionalInterface
+    public interface PairVisitor {
+        boolean visit(ByteBuffer bytes, int keyPosition, int keyLength, int valuePosition, int valueLength);
+    }
+
+    private Optional<String> optionalText(int position, int length) {
+        return position == ABSENT ? Optional.empty() : Optional.of(text(position, length));
+    }
+
+    private String text(int position, int length) {
+        byte[] copy = new byte[length];
+        in.get(position, copy);
+        return new String(copy, StandardCharsets.UTF_8);
+    }
+}

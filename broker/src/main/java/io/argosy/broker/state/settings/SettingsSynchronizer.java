@@ -1,0 +1,96 @@
+package io.argosy.broker.state.settings;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.topic.TopicTable;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Synchronizes topic and consumer group settings between broker groups. It exports the local settings, page by page, as
+ * commands that another broker group can apply. It also decides which commands from another broker group to apply
+ * locally. Any thread may call it.
+ */
+public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups) {
+    /** The maximum size of a page, given that the settings of one consumer group take less than 4 KiB. */
+    public static final int PAGE_BYTES_MAX = 8 << 20;
+
+    static final int PAGE = 2000;
+
+    /**
+     * One page of settings, as commands that copy them to another broker group.
+     *
+     * @param next the cursor for the next page; empty on the last page
+     */
+    public record Page(List<Command> copies, String next) {}
+
+    /**
+     * Returns a counter that changes with each settings change since this process started. Read it before reading the
+     * pages.
+     */
+    public long revision() {
+        return topics.settingsChanges() + groups.settingsChanges();
+    }
+
+    /**
+     * Returns one page of the local settings as copy commands.
+     *
+     * @param after the cursor from the previous page; empty for the first page
+     */
+    public Page page(String after) {
+        Stream<Map.Entry<String, Command>> ofGroups = groups.groups().stream()
+                .map(name -> new ConfigureConsumerGroup(0, name, groups.settings(name), true))
+                .filter(copy -> !copy.settings().equals(ConsumerGroupSettings.NONE))
+                .map(copy -> Map.entry("group " + copy.name(), copy));
+        Stream<Map.Entry<String, Command>> ofTopics = topics.changed().stream()
+                .map(topic ->
+                        Map.entry("topic " + topic.name(), new ConfigureTopic(0, topic.name(), topic.shared(), true)));
+        List<Map.Entry<String, Command>> page = Stream.concat(ofGroups, ofTopics)
+                .filter(entry -> entry.getKey().compareTo(after) > 0)
+                .limit(PAGE)
+                .toList();
+        return new Page(
+                page.stream().map(Map.Entry::getValue).toList(),
+                page.size() < PAGE ? "" : page.get(PAGE - 1).getKey());
+    }
+
+    /**
+     * Converts a copy command from another broker group into a command to propose here; empty if it would change
+     * nothing.
+     *
+     * @throws IllegalArgumentException if the copy contains a setting that this version does not support
+     */
+    public Optional<Command> toLocalCommand(ByteBuffer copy, long nowMillis) {
+        if (Command.kindOf(copy) == Command.Kind.CONFIGURE) {
+            ConfigureTopic theirs = ConfigureTopic.decode(copy);
+            // Start the grace period for a shortened retention anew, because this broker group may have been offline
+            // while it elapsed in the others.
+            TopicSettings settings = theirs.settings().withGrace(RetentionGracePeriod.forAnHour(nowMillis));
+            return topics.topic(theirs.name())
+                    .filter(own -> theirs.settings().isNewerThan(own.shared()))
+                    .map(own -> new ConfigureTopic(nowMillis, theirs.name(), settings, true));
+        }
+        ConfigureConsumerGroup theirs = ConfigureConsumerGroup.decode(copy);
+        return groups.shouldCopy(theirs.name(), theirs.settings(), nowMillis)
+                ? Optional.of(new ConfigureConsumerGroup(nowMillis, theirs.name(), theirs.settings(), true))
+                : Optional.empty();
+    }
+
+    /**
+     * Returns whether all local replicas support the settings copied from another broker group, which may have a higher
+     * feature level.
+     */
+    public boolean isSupported(Command copy) {
+        return !(copy instanceof ConfigureConsumerGroup group)
+                || group.settings().ackTimeout().isEmpty()
+                || groups.hasAckTimeouts();
+    }
+}

@@ -1,0 +1,136 @@
+package io.argosy.broker.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.SingleNodeRaft;
+import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.session.ClientRegistry;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.raft.ProposeResult;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class ConsumeModeTrackerTest implements LeadershipView {
+
+    private final ReplicatedState state = ReplicatedState.of(new InMemoryStateStore());
+    private final SingleNodeRaft raft = new SingleNodeRaft(state.machine());
+    private long term = 1;
+    private long nowNanos;
+    private boolean featureOn = true;
+
+    private final ConsumerMetadataReplicator recorder = new ConsumerMetadataReplicator(
+            state.consumers(),
+            new CommandProposer(raft, state.machine()::result),
+            this,
+            () -> featureOn,
+            Runnable::run,
+            InstantSource.fixed(Instant.EPOCH));
+    private final ConsumeModeTracker groups = new ConsumeModeTracker(recorder, () -> List.of("g"), () -> nowNanos);
+
+    @Override
+    public View view() {
+        return new View(term, Optional.empty(), true);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {}
+
+    private void pass(Duration time) {
+        nowNanos += time.toNanos();
+    }
+
+    @Test
+    void aUserWithManyUnreplicatedRecordsDoesNotDisplaceThoseOfOthers() {
+        featureOn = false;
+        groups.setBroadcasts("quiet", "g", true);
+
+        for (int i = 0; i < 11_000; i++) {
+            recorder.put("busy", new UUID(1, i), 1);
+        }
+
+        assertThat(groups.broadcasts("g")).isTrue();
+        assertThat(recorder.get(new UUID(1, 0))).isZero();
+        assertThat(recorder.get(new UUID(1, 10_999))).isOne();
+    }
+
+    @Test
+    void onlyANewLeaderWaitsForConnectedConsumersAndOnlyOnce() {
+        groups.onlyConnected(Map.of("g", "user"));
+        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+
+        term++;
+        groups.onlyConnected(Map.of());
+        pass(Duration.ofSeconds(5));
+        groups.onlyConnected(Map.of());
+        assertThat(groups.reconnectTimeLeft("g")).contains(ClientRegistry.GRACE.minusSeconds(5));
+        pass(ClientRegistry.GRACE);
+        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+
+        groups.onlyConnected(Map.of());
+        term++;
+        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+    }
+
+    @Test
+    void theFirstConsumerThatReconnectsDoesNotEndTheWait() {
+        groups.connected("user", "g");
+        term++;
+
+        groups.connected("user", "g");
+
+        assertThat(groups.reconnectTimeLeft("g")).isPresent();
+    }
+
+    @Test
+    void aNewLeaderDoesNotWaitForConsumersThatHadStopped() {
+        groups.connected("user", "g");
+        groups.onlyConnected(Map.of());
+
+        term++;
+
+        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+    }
+
+    @Test
+    void anUnchangedRecordWritesNoEntry() {
+        groups.setBroadcasts("user", "g", true);
+
+        groups.setBroadcasts("user", "g", true);
+        groups.setBroadcasts("user", "other", false);
+
+        assertThat(raft.entries()).hasSize(1);
+    }
+
+    @Test
+    void aChangeThatTheLogRejectedIsProposedAgain() {
+        raft.refuseWith(new ProposeResult.Busy("disk full"));
+        groups.setBroadcasts("user", "g", true);
+        raft.refuseNothing();
+
+        recorder.flush();
+
+        term++;
+        assertThat(groups.broadcasts("g")).isTrue();
+    }
+
+    @Test
+    void belowTheFeatureLevelARecordLastsForTheTermAndWritesNoEntry() {
+        featureOn = false;
+
+        groups.setBroadcasts("user", "g", true);
+
+        assertThat(groups.broadcasts("g")).isTrue();
+        assertThat(raft.entries()).isEmpty();
+        term++;
+        assertThat(groups.broadcasts("g")).isFalse();
+    }
+}

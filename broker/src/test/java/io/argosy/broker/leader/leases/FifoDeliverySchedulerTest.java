@@ -1,0 +1,235 @@
+package io.argosy.broker.leader.leases;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.QueueProgress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Order within message groups whose messages do not fit into what is known of them. */
+class FifoDeliverySchedulerTest extends SubscriptionAlone {
+
+    private static final int MESSAGES = 12_000;
+    private static final int HELD_MILLIS = 100;
+
+    private LeaderMemoryBudget memory = new LeaderMemoryBudget(0);
+    private final int[] hashes = new int[MESSAGES];
+    private final boolean[] acked = new boolean[MESSAGES];
+    /** What clients work on, by offset. */
+    private final Map<Long, ReceiptHandle> hands = new TreeMap<>();
+
+    private Random random = new Random();
+    private Optional<SubscriptionDispatcher> subscription = Optional.empty();
+    private long nonce;
+    private long nowMillis = 1;
+    private int left = MESSAGES;
+    /** All before it are acknowledged. */
+    private int firstOpen;
+
+    private SubscriptionDispatcher subscription() {
+        return subscription.orElseThrow();
+    }
+
+    private void lead(QueueProgress progress) {
+        subscription.ifPresent(SubscriptionDispatcher::close);
+        looks.clear();
+        SubscriptionDispatcher next = subscription(true, memory);
+        subscription = Optional.of(next);
+        next.open(0, progress, MESSAGES, 0);
+        next.held.expire(nowMillis);
+    }
+
+    /** Six in a row have each size of memory with few and with many groups. Which six depends on the commit. */
+    static IntStream seeds() {
+        if (Boolean.getBoolean("argosy.long")) {
+            return IntStream.rangeClosed(1, 20);
+        }
+        int first = 1 + (int) (Long.getLong("argosy.firstSeed", 0) % 15);
+        return IntStream.range(first, first + 6);
+    }
+
+    /** Clients that work, are slow, fail and do not get their answers; messages that go elsewhere; leaders that die. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void nothingOvertakesAndAllIsDelivered(int seed) {
+        random = new Random(seed);
+        memory = new LeaderMemoryBudget(seed % 3 == 0 ? 1 << 20 : seed % 3 == 1 ? 0 : 20_000);
+        int groups = 1 + random.nextInt(seed % 2 == 0 ? 5 : 300);
+        for (int offset = 0; offset < MESSAGES; offset++) {
+            // A hash of 0 is a message without a group; some groups are rare.
+            hashes[offset] = Math.min(random.nextInt(groups + 1), random.nextInt(groups + 1));
+        }
+        lead(new QueueProgress());
+
+        int steps = 0;
+        while (left > 0) {
+            if (++steps > 400_000) {
+                throw new AssertionError(left + " messages are left after " + steps + " steps");
+            }
+            int dice = random.nextInt(1000);
+            if (dice < 450) {
+                take();
+            } else if (dice < 930) {
+                acknowledgeOne();
+            } else if (dice < 960) {
+                nowMillis += random.nextInt(HELD_MILLIS);
+                subscription().held.expire(nowMillis);
+                hands.values().removeIf(handle -> handle.visibleAtMillis() <= nowMillis);
+            } else if (dice < 970) {
+                reserveOne();
+            } else if (dice == 970) {
+                lead(new QueueProgress(subscription().held.progress(0).orElseThrow()));
+            } else if (!looks.isEmpty()) {
+                looks.pollFirst().run();
+            }
+        }
+
+        assertThat(subscription().held.progress(0).orElseThrow().base()).isEqualTo(MESSAGES);
+        assertThat(take()).isZero();
+        assertThat(memory.of(LeaderMemoryBudget.Use.MESSAGE_GROUPS).bytes()).isZero();
+        assertThat(memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES).bytes()).isZero();
+    }
+
+    /**
+     * Somebody had it when this leader came, and only its time ended since: it was never counted among those that wait.
+     */
+    @Test
+    void aMessageThatComesBackAfterTheWindowIsFoundWhenItsTurnComes() {
+        FifoDeliveryScheduler groups = new FifoDeliveryScheduler(
+                0, offset -> acked[(int) offset], new MemoryCharge(memory.of(LeaderMemoryBudget.Use.MESSAGE_GROUPS)));
+        groups.block(50);
+        assertThat(groups.scan(0, 100, false)).contains(new FifoDeliveryScheduler.ScanRange(50, 51));
+        groups.scanned(50, List.of(7));
+        assertThat(groups.scan(0, 100, false)).contains(new FifoDeliveryScheduler.ScanRange(0, 100));
+        groups.scanned(0, Collections.nCopies(100, 7));
+        assertThat(groups.hasFree()).isFalse();
+
+        groups.unblock(50);
+
+        for (long offset = 0; offset < 100; offset++) {
+            if (!groups.hasFree()) {
+                FifoDeliveryScheduler.ScanRange back =
+                        groups.scan(0, 100, false).orElseThrow();
+                groups.scanned(back.from(), Collections.nCopies((int) (back.limit() - back.from()), 7));
+            }
+            FifoDeliveryScheduler.PendingGroup group = groups.pollFree().orElseThrow();
+            assertThat(group.next(1)).containsExactly(offset);
+            groups.take(group, offset);
+            acked[(int) offset] = true;
+            groups.done(offset, offset + 1);
+        }
+    }
+
+    private int take() {
+        boolean oneOfAGroup = random.nextBoolean();
+        SubscriptionDispatcher.LeaseRequest claim = new SubscriptionDispatcher.LeaseRequest(
+                1 + random.nextInt(60),
+                "c",
+                0,
+                nowMillis + HELD_MILLIS,
+                ++nonce,
+                random.nextBoolean() ? Lease.Kind.PUSH : Lease.Kind.TIMED,
+                oneOfAGroup,
+                MessageFilter.ALL);
+        LeasedBatch handOut = subscription().take(claim);
+        while (handOut.isEmpty() && !looks.isEmpty()) {
+            looks.pollFirst().run();
+            handOut = subscription().take(claim);
+        }
+        List<ReceiptHandle> answer = new ArrayList<>();
+        for (LeasedBatch.LeasedRange slice : handOut.slices()) {
+            for (long offset = slice.first(); offset < slice.first() + slice.count(); offset++) {
+                answer.add(
+                        ReceiptHandle.of(slice.queue().ref, subscription().held.groupHash(), offset, slice.lease()));
+            }
+        }
+        Set<Long> offsets = answer.stream().map(ReceiptHandle::offset).collect(Collectors.toSet());
+        answer.forEach(handle -> {
+            assertThat(acked[(int) handle.offset()]).isFalse();
+            assertThat(hands.containsKey(handle.offset())).isFalse();
+            if (hashes[(int) handle.offset()] != 0) {
+                expectThatItsTurnHasCome(handle.offset(), offsets);
+            }
+        });
+        if (random.nextInt(10) == 0) {
+            handOut.slices().forEach(slice -> subscription().held.undo(0, slice.first(), slice.count(), slice.lease()));
+        } else {
+            answer.forEach(handle -> hands.put(handle.offset(), handle));
+        }
+        return answer.size();
+    }
+
+    private void expectThatItsTurnHasCome(long offset, Set<Long> answer) {
+        int hash = hashes[(int) offset];
+        for (long held : hands.keySet()) {
+            if (hashes[(int) held] == hash) {
+                throw new AssertionError(offset + " came while " + held + " is held");
+            }
+        }
+        while (acked[firstOpen]) {
+            firstOpen++;
+        }
+        for (int before = firstOpen; before < offset; before++) {
+            if (hashes[before] == hash && !acked[before] && !answer.contains((long) before)) {
+                throw new AssertionError(offset + " came before " + before);
+            }
+        }
+    }
+
+    private void acknowledgeOne() {
+        if (!hands.isEmpty()) {
+            List<ReceiptHandle> all = List.copyOf(hands.values());
+            ReceiptHandle handle = all.get(random.nextInt(all.size()));
+            assertThat(subscription().held.validate(handle, nowMillis)).isEqualTo(LeaseTable.HandleStatus.VALID);
+            subscription().held.ack(handle);
+            hands.remove(handle.offset());
+            acked[(int) handle.offset()] = true;
+            left--;
+        }
+    }
+
+    /** As for a message that is about to be deleted: it goes to the dead letters, or comes back. */
+    private void reserveOne() {
+        List<Long> attempted = subscription().held.attempted(0, MESSAGES).stream()
+                .filter(offset -> !hands.containsKey(offset))
+                .toList();
+        if (!attempted.isEmpty()) {
+            long offset = attempted.get(random.nextInt(attempted.size()));
+            subscription().held.reserve(0, offset, nowMillis + HELD_MILLIS);
+            if (random.nextBoolean()) {
+                subscription().held.moved(0, offset);
+                acked[(int) offset] = true;
+                left--;
+            }
+        }
+    }
+
+    // ---- what a subscription looks into ----
+
+    @Override
+    public void scanGroups(int queueId, long from, long limit) {
+        SubscriptionDispatcher asking = subscription();
+        looks.addLast(() -> {
+            List<Integer> seen = new ArrayList<>();
+            long end = Math.min(limit, from + 1 + random.nextInt(1000));
+            for (long offset = from; offset < end; offset++) {
+                seen.add(hashes[(int) offset]);
+            }
+            asking.groupsScanned(queueId, 0, from, seen);
+        });
+    }
+}

@@ -1,0 +1,86 @@
+package io.argosy.broker.protocol.registration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.server.config.HostPort;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class GroupNameTenureTrackerTest {
+
+    private static final HostPort SERVER = new HostPort("::1", 8082);
+    private static final UUID GROUP = new UUID(1, 1);
+
+    @TempDir
+    Path folder;
+
+    private long nanos = -5;
+    private Instant wall = Instant.parse("2026-01-01T00:00:00Z");
+
+    @Test
+    void whatANameServerAcceptedForAnHourIsKnownAfterAKill() {
+        GroupNameTenureTracker held = open();
+        assertThat(held.seconds(SERVER, GROUP)).isZero();
+
+        accept(held, Duration.ofHours(1));
+
+        assertThat(held.seconds(SERVER, GROUP)).isEqualTo(3601);
+        assertThat(open().seconds(SERVER, GROUP)).isBetween(1800L, 3601L);
+        assertThat(open().seconds(new HostPort("other", 8082), GROUP)).isZero();
+        assertThat(open().seconds(SERVER, new UUID(2, 2))).isZero();
+    }
+
+    @Test
+    void aJumpOfTheWallClockAddsNothing() {
+        GroupNameTenureTracker held = open();
+        accept(held, Duration.ofMinutes(10));
+        wall = wall.minus(Duration.ofDays(400));
+        accept(held, Duration.ofMinutes(10));
+        wall = wall.plus(Duration.ofHours(20));
+        accept(held, Duration.ofMinutes(10));
+
+        assertThat(held.seconds(SERVER, GROUP)).isEqualTo(1801);
+    }
+
+    @Test
+    void aGroupThatWasAwayForADayBeginsAgain() {
+        GroupNameTenureTracker held = open();
+        accept(held, Duration.ofHours(2));
+
+        wall = wall.plus(GroupNameTenureTracker.FORGOTTEN_AFTER);
+
+        assertThat(held.seconds(SERVER, GROUP)).isZero();
+        held.accepted(SERVER, GROUP);
+        assertThat(held.seconds(SERVER, GROUP)).isEqualTo(1);
+    }
+
+    @Test
+    void aFileThatCannotBeReadCountsAsNone() throws Exception {
+        Files.writeString(folder.resolve("registrations"), "what is this\n");
+        GroupNameTenureTracker held = open();
+        assertThat(held.seconds(SERVER, GROUP)).isZero();
+
+        held.accepted(SERVER, GROUP);
+
+        assertThat(open().seconds(SERVER, GROUP)).isEqualTo(1);
+    }
+
+    private GroupNameTenureTracker open() {
+        return new GroupNameTenureTracker(folder, () -> nanos, () -> wall);
+    }
+
+    private void accept(GroupNameTenureTracker held, Duration time) {
+        for (int second = 0; second <= time.toSeconds(); second++) {
+            held.accepted(SERVER, GROUP);
+            if (second < time.toSeconds()) {
+                nanos += Duration.ofSeconds(1).toNanos();
+                wall = wall.plusSeconds(1);
+            }
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.argosy.broker.protocol.registration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.state.settings.ClusterSettingsApplier;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.wire.route.RouteSource.BrokerGroup;
+import io.argosy.wire.route.RouteSource.Replica;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class SettingsSyncStartupGateTest {
+
+    private long topicsVersion;
+    private boolean groupSettingsTaken = true;
+    private Optional<List<BrokerGroup>> others = Optional.empty();
+    private final SettingsSyncStartupGate joining = new SettingsSyncStartupGate(
+            new ClusterSettingsApplier(new InMemoryStateStore()),
+            (TopicCatalog) Proxy.newProxyInstance(
+                    TopicCatalog.class.getClassLoader(),
+                    new Class<?>[] {TopicCatalog.class},
+                    (proxy, method, arguments) -> topicsVersion),
+            () -> others,
+            () -> groupSettingsTaken);
+
+    private static BrokerGroup group(boolean connected) {
+        return new BrokerGroup(
+                "g1",
+                Optional.empty(),
+                1,
+                Optional.of(1),
+                List.of(new Replica(1, "127.0.0.1", 4711, "127.0.0.1:4713", connected, 1)),
+                Optional.empty());
+    }
+
+    @Test
+    void groupsThatStartTogetherDoNotWaitForEachOther() {
+        assertThat(joining.isOpen()).as("no name server has answered").isFalse();
+
+        others = Optional.of(List.of());
+
+        assertThat(joining.isOpen()).isTrue();
+        others = Optional.of(List.of(group(true)));
+        assertThat(joining.isOpen()).isTrue();
+    }
+
+    @Test
+    void aNewGroupWaitsForTheSettingsOfConsumerGroups() {
+        others = Optional.of(List.of(group(true)));
+        groupSettingsTaken = false;
+        joining.onResponse(false);
+        assertThat(joining.isOpen()).isFalse();
+
+        groupSettingsTaken = true;
+        assertThat(joining.isOpen()).isTrue();
+    }
+
+    @Test
+    void aGroupWithTopicsIsNotNew() {
+        others = Optional.of(List.of(group(true)));
+        assertThat(joining.isOpen()).isFalse();
+
+        topicsVersion = 1;
+
+        assertThat(joining.isOpen()).isTrue();
+    }
+
+    @Test
+    void groupsThatAreGoneAreWaitedForUntilNameServersForgetThem() {
+        others = Optional.of(List.of(group(false)));
+        assertThat(joining.isOpen()).isFalse();
+
+        others = Optional.of(List.of());
+
+        assertThat(joining.isOpen()).isTrue();
+    }
+
+    @Test
+    void aNewGroupWaitsUntilAnotherOneHasNoSettings() {
+        others = Optional.of(List.of(group(true)));
+        joining.poll();
+        assertThat(joining.isOpen()).isFalse();
+
+        joining.onResponse(false);
+
+        assertThat(joining.isOpen()).isTrue();
+    }
+
+    @Test
+    void whileOthersAreSilentItStaysClosedAndNamesTheCommandThatOpensIt() {
+        others = Optional.of(List.of(group(true)));
+        for (int i = 0; i < SettingsSyncStartupGate.POLLS_MAX; i++) {
+            assertThat(joining.problem()).isEmpty();
+            joining.poll();
+        }
+        assertThat(joining.isOpen()).isFalse();
+        assertThat(joining.problem())
+                .hasValueSatisfying(problem -> assertThat(problem).contains("argosy topic create NAME"));
+
+        topicsVersion = 1;
+
+        assertThat(joining.problem()).isEmpty();
+    }
+
+    @Test
+    void settingsThatAreKnownToBeThereAreWaitedFor() {
+        others = Optional.of(List.of(group(true)));
+        joining.onResponse(true);
+        for (int i = 0; i < 2 * SettingsSyncStartupGate.POLLS_MAX; i++) {
+            joining.poll();
+        }
+        others = Optional.of(List.of(group(false)));
+        assertThat(joining.isOpen()).isFalse();
+
+        others = Optional.of(List.of());
+
+        assertThat(joining.isOpen()).as("this group is all that is left").isTrue();
+    }
+}

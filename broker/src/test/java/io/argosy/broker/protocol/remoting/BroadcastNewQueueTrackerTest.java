@@ -1,0 +1,77 @@
+package io.argosy.broker.protocol.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.proto.v1.ConsumerMode;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The queues in which a broadcast consumer starts at the first message. */
+class BroadcastNewQueueTrackerTest {
+
+    private static final ConsumerMode BROADCAST = ConsumerMode.newBuilder()
+            .setBroadcasting(true)
+            .setStartPosition("CONSUME_FROM_LAST_OFFSET")
+            .build();
+
+    private Instant now = Instant.EPOCH;
+    private final BroadcastNewQueueTracker queues = new BroadcastNewQueueTracker(() -> now);
+
+    private void heartbeat(ConsumerMode mode, int queueCount) {
+        queues.heartbeat(mode, Set.of("t"), topic -> queueCount);
+    }
+
+    private List<Integer> addedAmongFour() {
+        return IntStream.range(0, 4)
+                .filter(id -> queues.contains("t", id))
+                .boxed()
+                .toList();
+    }
+
+    @Test
+    void aQueueCountsAsAddedUntilTheConsumerPullsIt() {
+        heartbeat(BROADCAST, 2);
+        assertThat(addedAmongFour()).containsExactly(2, 3);
+
+        heartbeat(BROADCAST, 4);
+        queues.pulled("t", 2, topic -> 4);
+
+        assertThat(addedAmongFour()).containsExactly(3);
+    }
+
+    @Test
+    void allQueuesOfATopicThatIsCreatedAfterTheSubscriptionCountAsAdded() {
+        heartbeat(BROADCAST, 0);
+        heartbeat(BROADCAST, 4);
+
+        assertThat(addedAmongFour()).containsExactly(0, 1, 2, 3);
+    }
+
+    @Test
+    void aQueueThatIsNeverPulledHereExpires() {
+        heartbeat(BROADCAST, 2);
+        now = now.plus(BroadcastNewQueueTracker.RETENTION);
+        heartbeat(BROADCAST, 4);
+        heartbeat(BROADCAST, 4);
+        assertThat(addedAmongFour()).containsExactly(2, 3);
+
+        now = now.plus(BroadcastNewQueueTracker.RETENTION);
+        heartbeat(BROADCAST, 4);
+
+        assertThat(addedAmongFour()).isEmpty();
+    }
+
+    @Test
+    void otherConsumersGetTheRealMaximumOffset() {
+        for (ConsumerMode.Builder mode : List.of(
+                BROADCAST.toBuilder().setBroadcasting(false),
+                BROADCAST.toBuilder().setStartPosition("CONSUME_FROM_FIRST_OFFSET"))) {
+            heartbeat(mode.build(), 2);
+
+            assertThat(addedAmongFour()).isEmpty();
+        }
+    }
+}

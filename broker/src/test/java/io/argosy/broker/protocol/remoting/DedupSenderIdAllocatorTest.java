@@ -1,0 +1,38 @@
+package io.argosy.broker.protocol.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+final class DedupSenderIdAllocatorTest {
+
+    private final DedupSenderIdAllocator senders = new DedupSenderIdAllocator(7);
+
+    @Test
+    void framesWithOtherIdsShareANumber() {
+        long first = senders.of(frame("a"));
+
+        assertThat(senders.fresh()).isNotEqualTo(first);
+        assertThat(senders.of(frame("b", "c"))).isEqualTo(first);
+    }
+
+    @Test
+    void noIdComesTwiceUnderOneNumber() {
+        SplittableRandom random = new SplittableRandom(1);
+        Set<String> sent = new HashSet<>();
+
+        for (int i = 0; i < 20_000; i++) {
+            // For long none is repeated, so that the bound is reached.
+            String id = "id" + (i < 10_000 ? i : random.nextInt(10_000));
+            assertThat(sent.add(senders.of(frame("other" + i, id)) + "/" + id)).isTrue();
+        }
+    }
+
+    private static List<String> frame(String... ids) {
+        return List.of(ids);
+    }
+}

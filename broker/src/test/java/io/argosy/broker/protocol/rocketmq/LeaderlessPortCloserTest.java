@@ -1,0 +1,170 @@
+package io.argosy.broker.protocol.rocketmq;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+final class LeaderlessPortCloserTest {
+
+    private boolean othersMayLead = true;
+    private final ManualTimers timers = new ManualTimers();
+    private final ToyLeadership leadership = new ToyLeadership();
+    private final ToyCatchUp catchUp = new ToyCatchUp();
+    private LeaderlessPortCloser listener;
+
+    private static final class ToyCatchUp implements StartupCatchUpStatus {
+        private boolean over = true;
+        private boolean isFarBehind;
+
+        @Override
+        public boolean isOver() {
+            return over;
+        }
+
+        @Override
+        public boolean isFarBehind() {
+            return isFarBehind;
+        }
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
+        listener = new LeaderlessPortCloser(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                address -> ClientListenerFactory.builder(address, tls, ClientLimits.ofProcess(1 << 10))
+                        .build(),
+                leadership,
+                catchUp,
+                () -> othersMayLead,
+                () -> {},
+                timers);
+        listener.start();
+    }
+
+    @AfterEach
+    void stop() {
+        listener.close();
+        timers.advance(Duration.ofSeconds(10));
+    }
+
+    @Test
+    void portStaysOpenThroughAnElection() {
+        timers.advance(Duration.ofMillis(4900));
+        leadership.follows(1, 2);
+        timers.advance(Duration.ofMillis(4900));
+        leadership.lost(2);
+        timers.advance(Duration.ofMillis(4900));
+
+        assertThat(listener.isOpen()).isTrue();
+    }
+
+    @Test
+    void portClosesAfterFiveSecondsWithoutALeaderAndOpensWithTheNext() throws Exception {
+        leadership.leads(1, 1);
+        timers.advance(Duration.ofSeconds(1));
+        ManagedChannel client = NettyChannelBuilder.forAddress("127.0.0.1", listener.port())
+                .usePlaintext()
+                .build();
+        client.getState(true);
+        await().until(() -> client.getState(true) == ConnectivityState.READY);
+
+        leadership.lost(2);
+        timers.advance(Duration.ofMillis(5200));
+
+        assertThat(listener.isOpen()).isFalse();
+        // GOAWAY: the client knows at once that it has to go elsewhere.
+        await().until(() -> client.getState(false) != ConnectivityState.READY);
+
+        leadership.follows(3, 2);
+        await().until(() -> {
+            timers.advance(Duration.ofMillis(100));
+            return listener.isOpen();
+        });
+        client.resetConnectBackoff();
+        await().until(() -> client.getState(true) == ConnectivityState.READY);
+        assertThat(client.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void portOfALeaderThatLostTheOthersClosesWithinASecondOfThat() {
+        leadership.leads(4, 1);
+        timers.advance(Duration.ofSeconds(1));
+
+        leadership.lost(4);
+        timers.advance(Duration.ofMillis(500));
+        assertThat(listener.isOpen()).isTrue();
+        timers.advance(Duration.ofMillis(500));
+
+        assertThat(listener.isOpen()).isFalse();
+    }
+
+    /** Clients have nowhere to go, and the other replica is back in seconds. */
+    @Test
+    void portOfALeaderWithoutSuccessorsStaysOpenForAsLongAsWithoutALeader() {
+        othersMayLead = false;
+        leadership.leads(4, 1);
+        timers.advance(Duration.ofSeconds(1));
+
+        leadership.lost(4);
+        timers.advance(Duration.ofMillis(4900));
+
+        assertThat(listener.isOpen()).isTrue();
+    }
+
+    @Test
+    void portIsClosedWhileAStartedReplicaLacksMuch() {
+        catchUp.over = false;
+        leadership.follows(1, 2);
+        timers.advance(Duration.ofSeconds(1));
+        assertThat(listener.isOpen()).isTrue();
+
+        catchUp.isFarBehind = true;
+        timers.advance(Duration.ofSeconds(1));
+        assertThat(listener.isOpen()).isFalse();
+
+        catchUp.isFarBehind = false;
+        await().until(() -> {
+            timers.advance(Duration.ofMillis(100));
+            return listener.isOpen();
+        });
+    }
+
+    @Test
+    void portOfALeaderThatWasReplacedStaysOpen() {
+        leadership.leads(4, 1);
+        timers.advance(Duration.ofSeconds(1));
+
+        leadership.lost(5);
+        timers.advance(Duration.ofMillis(4900));
+
+        assertThat(listener.isOpen()).isTrue();
+    }
+
+    @Test
+    void closedListenerNeverOpensAgain() {
+        listener.close();
+
+        leadership.leads(1, 1);
+        timers.advance(Duration.ofSeconds(1));
+
+        assertThat(listener.isOpen()).isFalse();
+    }
+}

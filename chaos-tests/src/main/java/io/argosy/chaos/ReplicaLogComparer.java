@@ -1,0 +1,119 @@
+package io.argosy.chaos;
+
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.raft.storage.SegmentDump;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Compares the logs of all replicas of a stopped cluster, entry by entry. */
+public final class ReplicaLogComparer {
+
+    public static final String EQUAL = "equal logs";
+
+    private ReplicaLogComparer() {}
+
+    /** The term and checksum of every entry in one replica's log, in 8 bytes per entry. */
+    private static final class LogDigest {
+        private long first = -1;
+        private int count;
+        private long[] entries = new long[1024];
+
+        private void add(LogEntry entry) {
+            if (first < 0) {
+                first = entry.index();
+            }
+            int at = (int) (entry.index() - first);
+            if (at >= entries.length) {
+                entries = Arrays.copyOf(entries, 2 * at);
+            }
+            entries[at] = entry.term() << 32 | (entry.payloadCrc() & 0xffff_ffffL);
+            count = Math.max(count, at + 1);
+        }
+
+        private void truncate(long fromIndex) {
+            count = (int) Math.max(0, Math.min(count, fromIndex - first));
+        }
+
+        private long last() {
+            return first + count - 1;
+        }
+
+        private long at(long index) {
+            return entries[(int) (index - first)];
+        }
+
+        private String text(long index) {
+            long entry = at(index);
+            return String.format(Locale.ROOT, "term %d, crc %08x", entry >>> 32, (int) entry);
+        }
+    }
+
+    /**
+     * Compares the logs of the initial replicas. Returns {@link #EQUAL} followed by the compared range, or a
+     * description of the first difference.
+     */
+    static String of(ProcessCluster cluster) {
+        return of(cluster, IntStream.rangeClosed(1, cluster.nodes()).boxed().toList(), 0);
+    }
+
+    /**
+     * Like {@link #of(ProcessCluster)}, for the given replicas, each of which must have all entries up to {@code committed}.
+     */
+    public static String of(ProcessCluster cluster, List<Integer> replicas, long committed) {
+        List<LogDigest> logs =
+                replicas.stream().map(replica -> read(cluster, replica)).toList();
+        for (int i = 0; i < logs.size(); i++) {
+            if (logs.get(i).last() < committed) {
+                return "INCOMPLETE: replica " + replicas.get(i) + " ends at index "
+                        + logs.get(i).last() + ", and " + committed + " was committed";
+            }
+        }
+        long end = logs.stream().mapToLong(LogDigest::last).min().orElseThrow();
+        // Each replica trims its log independently, so the logs can start at different indexes.
+        long begin = logs.stream().mapToLong(log -> log.first).max().orElseThrow();
+        for (long index = begin; index <= end; index++) {
+            for (int i = 1; i < logs.size(); i++) {
+                if (logs.get(i).at(index) != logs.get(0).at(index)) {
+                    return "DIFFERENT at index " + index + ": replica " + replicas.get(0) + " holds "
+                            + logs.get(0).text(index) + ", replica " + replicas.get(i) + " holds "
+                            + logs.get(i).text(index);
+                }
+            }
+        }
+        return EQUAL + " on " + logs.size() + " replicas, " + Math.max(0, end - begin + 1) + " entries up to index "
+                + end;
+    }
+
+    /** Returns the last log index of a stopped replica. */
+    static long lastIndex(ProcessCluster cluster, int replica) {
+        return read(cluster, replica).last();
+    }
+
+    private static LogDigest read(ProcessCluster cluster, int replica) {
+        LogDigest log = new LogDigest();
+        try (Stream<Path> files = Files.walk(cluster.replicaFolder(replica))) {
+            for (Path segment : files.filter(
+                            file -> file.getFileName().toString().matches("\\d{20}\\.log"))
+                    .sorted()
+                    .toList()) {
+                SegmentDump.read(new FileSystemDisk(), segment.toAbsolutePath(), item -> {
+                    if (item instanceof SegmentDump.IntactEntry found) {
+                        log.add(found.entry());
+                    } else if (item instanceof SegmentDump.Truncation cut) {
+                        log.truncate(cut.fromIndex());
+                    }
+                });
+            }
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot read the log of replica " + replica, e);
+        }
+        return log;
+    }
+}

@@ -1,0 +1,122 @@
+package io.argosy.client;
+
+import com.google.protobuf.Message;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.AdminCalls;
+import io.argosy.client.internal.CallbackDeadlockGuard;
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.BrokerGroupChooser;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.DescribeClusterResponse;
+import io.argosy.proto.v2.Code;
+import io.grpc.MethodDescriptor;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * The broker groups that an {@link ArgosyAdmin} manages, and blocking requests to them.
+ *
+ * @param named the names of the broker groups; empty for all
+ */
+record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
+
+    /** A snapshot of the broker groups. */
+    record Cluster(List<Group> groups) {
+
+        List<String> all() {
+            return BrokerGroupChooser.names(groups);
+        }
+
+        List<String> up() {
+            return BrokerGroupChooser.names(BrokerGroupChooser.up(groups));
+        }
+
+        /** @param consequence why the operation cannot continue without the broker groups that are down */
+        void requireAll(String consequence) {
+            List<String> down = new ArrayList<>(all());
+            down.removeAll(up());
+            if (!down.isEmpty()) {
+                throw new ArgosyException.NotReachable("broker group " + String.join(", ", down) + " is down, and "
+                        + consequence + "; try again when it is back, or name the others with inBrokerGroups");
+            }
+        }
+    }
+
+    Cluster cluster() {
+        CallbackDeadlockGuard.checkMayBlock();
+        var response = DescribeClusterResponse.newBuilder().addAllGroups(ArgosyClient.await(calls.brokerGroups()));
+        Cluster whole = new Cluster(ClusterDescription.of(response.build()).groups().stream()
+                .sorted(Comparator.comparing(Group::name))
+                .toList());
+        for (String name : named) {
+            if (!whole.all().contains(name)) {
+                throw notFound("there is no broker group " + name + "; there are: " + String.join(", ", whole.all()));
+            }
+        }
+        return new Cluster(whole.groups.stream()
+                .filter(group -> named.isEmpty() || named.contains(group.name()))
+                .toList());
+    }
+
+    /** Returns all broker groups. Fails immediately if one is down, because a request to it would only time out. */
+    List<String> brokerGroups() {
+        Cluster cluster = cluster();
+        cluster.requireAll("this operation needs a response from every broker group");
+        return cluster.all();
+    }
+
+    <Q, R extends Message> R ask(String brokerGroup, MethodDescriptor<Q, R> method, Q request, String what) {
+        return ArgosyClient.await(calls.ask(brokerGroup, method, request, what));
+    }
+
+    /** @param what the operation for error messages, such as "listing topics" */
+    BrokerGroupAdmin at(String brokerGroup, String what) {
+        return new BrokerGroupAdmin() {
+            @Override
+            public <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request) {
+                return ask(brokerGroup, method, request, what);
+            }
+        };
+    }
+
+    /**
+     * Sends a request to the broker groups in parallel, and returns the successful responses in the same order. Omits
+     * responses that say "not found" or "already exists".
+     */
+    <Q, R extends Message> Map<String, R> askEach(
+            Collection<String> brokerGroups, MethodDescriptor<Q, R> method, Function<String, Q> request, String what) {
+        Map<String, CompletableFuture<R>> asked = new LinkedHashMap<>();
+        brokerGroups.forEach(name -> asked.put(name, calls.ask(name, method, request.apply(name), what)));
+        Map<String, R> done = new LinkedHashMap<>();
+        asked.forEach((name, future) -> {
+            R answer = ArgosyClient.await(future);
+            if (isDone(answer)) {
+                done.put(name, answer);
+            }
+        });
+        return done;
+    }
+
+    static boolean isDone(Message answer) {
+        return AdminCalls.statusOf(answer).getCode() == AdminCode.ADMIN_CODE_OK;
+    }
+
+    static ArgosyException notFound(String text) {
+        return new ArgosyException.Refused(text, Code.NOT_FOUND_VALUE);
+    }
+
+    static ArgosyException noTopic(String name) {
+        return new ArgosyException.Refused("there is no topic " + name, Code.TOPIC_NOT_FOUND_VALUE);
+    }
+
+    static ArgosyException noGroup(String name) {
+        return new ArgosyException.Refused("there is no consumer group " + name, Code.CONSUMER_GROUP_NOT_FOUND_VALUE);
+    }
+}

@@ -1,0 +1,132 @@
+package io.argosy.client;
+
+import com.google.protobuf.CodedInputStream;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A received message that is part of a compact batch, which is Argosy's binary batch format. The message stores only
+ * its positions in a buffer that the whole batch shares.
+ */
+final class CompactBatchMessage extends ReceivedMessage {
+
+    private final SharedBatchData shared;
+    private final int ordinal;
+    private final int bodyPosition;
+    private final int bodyLength;
+    private final int propertiesPosition;
+    private final int propertiesLength;
+    private final int systemPosition;
+    private final int systemLength;
+
+    /**
+     * The data shared by all messages of a batch.
+     *
+     * @param bodies the read-only buffer that body positions refer to
+     */
+    record SharedBatchData(CompactBatch batch, ByteBuffer bodies, QueueRef queue, long timestampMillis) {}
+
+    /**
+     * Copies the message's positions from the cursor.
+     *
+     * @param at a cursor positioned on the message
+     */
+    CompactBatchMessage(SharedBatchData shared, long queueOffset, CompactBatchCursor at) {
+        super(shared.queue, queueOffset);
+        this.shared = shared;
+        this.ordinal = at.ordinal();
+        this.bodyPosition = at.bodyPosition();
+        this.bodyLength = at.bodyLength();
+        this.propertiesPosition = at.propertiesPosition();
+        this.propertiesLength = at.propertiesLength();
+        this.systemPosition = at.systemPosition();
+        this.systemLength = at.systemLength();
+    }
+
+    @Override
+    public String messageId() {
+        return shared.batch.messageId(ordinal);
+    }
+
+    @Override
+    public ByteBuffer bodyBuffer() {
+        return shared.bodies.slice(bodyPosition, bodyLength);
+    }
+
+    @Override
+    public int bodySizeBytes() {
+        return bodyLength;
+    }
+
+    @Override
+    public Optional<String> tag() {
+        SystemProperties system = system();
+        return system.hasTag() ? Optional.of(system.getTag()) : Optional.empty();
+    }
+
+    @Override
+    public List<String> keys() {
+        return system().getKeysList();
+    }
+
+    private SystemProperties system() {
+        if (systemLength == 0) {
+            return SystemProperties.getDefaultInstance();
+        }
+        try {
+            return SystemProperties.parseFrom(part(systemPosition, systemLength));
+        } catch (IOException e) {
+            throw malformed(e);
+        }
+    }
+
+    @Override
+    public Map<String, String> properties() {
+        if (propertiesLength == 0) {
+            return Map.of();
+        }
+        try {
+            return Message.parseFrom(part(propertiesPosition, propertiesLength)).getUserPropertiesMap();
+        } catch (IOException e) {
+            throw malformed(e);
+        }
+    }
+
+    private CodedInputStream part(int position, int length) {
+        return CodedInputStream.newInstance(shared.batch.bytes().slice(position, length));
+    }
+
+    private UncheckedIOException malformed(IOException cause) {
+        return new UncheckedIOException("message at " + queueOffset() + " of " + queue() + " is malformed", cause);
+    }
+
+    /** Always empty, because brokers deliver batches that have message groups as individual messages. */
+    @Override
+    public Optional<String> messageGroup() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Instant bornAt() {
+        return Instant.ofEpochMilli(shared.batch.bornMillis());
+    }
+
+    @Override
+    public Instant storedAt() {
+        return Instant.ofEpochMilli(shared.timestampMillis);
+    }
+
+    @Override
+    public String bornHost() {
+        return shared.batch.bornHost();
+    }
+}

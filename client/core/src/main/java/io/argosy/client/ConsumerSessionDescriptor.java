@@ -1,0 +1,60 @@
+package io.argosy.client;
+
+import io.argosy.client.internal.BrokerSessions;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Subscription;
+import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.wire.protocol.ProtoTimes;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Describes a consumer and its subscriptions to the servers. Subclasses handle what a server sends back. */
+class ConsumerSessionDescriptor implements BrokerSessions.Owner {
+
+    private final ClientType type;
+    private final String namespace;
+    private final String group;
+    private final Supplier<Map<String, Filter>> topics;
+    private final Optional<Duration> longPolling;
+
+    ConsumerSessionDescriptor(
+            ClientType type,
+            String namespace,
+            String group,
+            Supplier<Map<String, Filter>> topics,
+            Optional<Duration> longPolling) {
+        this.type = type;
+        this.namespace = namespace;
+        this.group = group;
+        this.topics = topics;
+        this.longPolling = longPolling;
+    }
+
+    @Override
+    public final ClientType type() {
+        return type;
+    }
+
+    @Override
+    public final Optional<String> group() {
+        return Optional.of(group);
+    }
+
+    @Override
+    public final Settings.Builder settings() {
+        Subscription.Builder subscription = Subscription.newBuilder().setGroup(RouteQueue.resource(namespace, group));
+        topics.get()
+                .forEach((topic, filter) -> subscription.addSubscriptions(SubscriptionEntry.newBuilder()
+                        .setTopic(RouteQueue.resource(namespace, topic))
+                        .setExpression(filter.toProto())));
+        longPolling.ifPresent(time -> subscription.setLongPollingTimeout(ProtoTimes.toProto(time)));
+        return Settings.newBuilder().setSubscription(subscription);
+    }
+
+    @Override
+    public void configured(Settings settings) {}
+}

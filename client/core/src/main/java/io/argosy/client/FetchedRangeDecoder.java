@@ -1,0 +1,152 @@
+package io.argosy.client;
+
+import io.argosy.client.CompactBatchMessage.SharedBatchData;
+import io.argosy.client.internal.FetchedMessageRange;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Lazily decodes a {@link FetchedMessageRange}, which is a range of consecutive messages from one stored batch. Not thread-safe.
+ */
+abstract class FetchedRangeDecoder {
+
+    private static final byte PUBLISH = 1;
+    private static final byte PUBLISH_VERSION = 1;
+
+    /**
+     * Byte positions in a stored PUBLISH log entry. The first is that of the 2-byte message count. The second is that
+     * of the message table, which has a 4-byte length and a 4-byte tag hash for each message.
+     */
+    private static final int PUBLISH_COUNT_AT = 34;
+
+    private static final int PUBLISH_TABLE_AT = 36;
+    private static final int PUBLISH_ROW_BYTES = 8;
+
+    /** Signals that the fetched bytes are corrupt, or in a format that this client does not know. */
+    static final class CorruptRunException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        CorruptRunException(String message) {
+            super(message, null, false, false);
+        }
+    }
+
+    /** Validates the bytes of a fetched range of messages, and returns a decoder for them. */
+    static FetchedRangeDecoder of(FetchedMessageRange run, QueueRef queue) throws CorruptRunException {
+        ByteBuffer payload = run.payload();
+        byte kind = payload.remaining() > 1 ? payload.get(payload.position()) : 0;
+        return switch (kind) {
+            case CompactBatch.KIND -> compact(run, queue);
+            case PUBLISH -> published(run, queue);
+            default -> throw new CorruptRunException("a stored command of kind " + kind);
+        };
+    }
+
+    /** Returns the next {@code count} messages, or fewer if the fetched range has no more. */
+    abstract List<ReceivedMessage> next(int count);
+
+    private static FetchedRangeDecoder compact(FetchedMessageRange run, QueueRef queue) throws CorruptRunException {
+        if (CompactBatch.check(run.payload()) instanceof CompactBatch.CheckResult.Valid sound) {
+            CompactBatch batch = sound.batch();
+            requireInside(run, batch.count());
+            ByteBuffer bodies = batch.openBodies()
+                    .orElseThrow(() -> new CorruptRunException("the bodies of " + batch + " cannot be decompressed"))
+                    .asReadOnlyBuffer();
+            return new CompactBatchDecoder(run, new SharedBatchData(batch, bodies, queue, run.timestampMillis()));
+        }
+        throw new CorruptRunException("a batch is corrupt");
+    }
+
+    private static FetchedRangeDecoder published(FetchedMessageRange run, QueueRef queue) throws CorruptRunException {
+        ByteBuffer payload = run.payload();
+        if (payload.remaining() < PUBLISH_TABLE_AT || payload.get(1) != PUBLISH_VERSION) {
+            throw new CorruptRunException("a stored command of " + payload.remaining() + " bytes");
+        }
+        int count = payload.getShort(PUBLISH_COUNT_AT) & 0xffff;
+        requireInside(run, count);
+        long end = PUBLISH_TABLE_AT + (long) count * PUBLISH_ROW_BYTES;
+        for (int i = 0; i < count && end <= payload.remaining(); i++) {
+            end += payload.getInt(PUBLISH_TABLE_AT + i * PUBLISH_ROW_BYTES) & 0xffffffffL;
+        }
+        if (end != payload.remaining()) {
+            throw new CorruptRunException("a stored command of " + payload.remaining() + " bytes instead of " + end);
+        }
+        return new PublishCommandDecoder(run, queue, count);
+    }
+
+    private static void requireInside(FetchedMessageRange run, int count) throws CorruptRunException {
+        if (run.count() < 1 || run.firstOrdinal() < 0 || run.firstOrdinal() > count - run.count()) {
+            throw new CorruptRunException("messages " + run.firstOrdinal() + "+" + run.count() + " of " + count);
+        }
+    }
+
+    private static final class CompactBatchDecoder extends FetchedRangeDecoder {
+
+        private final SharedBatchData shared;
+        private final CompactBatchCursor cursor;
+        private final int endOrdinal;
+        private int ordinal;
+        private long offset;
+
+        CompactBatchDecoder(FetchedMessageRange run, SharedBatchData shared) {
+            this.shared = shared;
+            this.cursor = shared.batch().cursor();
+            this.ordinal = run.firstOrdinal();
+            this.endOrdinal = ordinal + run.count();
+            this.offset = run.baseOffset();
+        }
+
+        @Override
+        List<ReceivedMessage> next(int count) {
+            int end = Math.min(endOrdinal, ordinal + count);
+            List<ReceivedMessage> messages = new ArrayList<>(end - ordinal);
+            while (ordinal < end) {
+                cursor.moveTo(ordinal++);
+                messages.add(new CompactBatchMessage(shared, offset++, cursor));
+            }
+            return messages;
+        }
+    }
+
+    private static final class PublishCommandDecoder extends FetchedRangeDecoder {
+
+        private final ByteBuffer payload;
+        private final QueueRef queue;
+        private final long timestampMillis;
+        private final int endOrdinal;
+        private int ordinal;
+        private long offset;
+        private int position;
+
+        PublishCommandDecoder(FetchedMessageRange run, QueueRef queue, int countInPayload) {
+            this.payload = run.payload();
+            this.queue = queue;
+            this.timestampMillis = run.timestampMillis();
+            this.endOrdinal = run.firstOrdinal() + run.count();
+            this.offset = run.baseOffset();
+            this.position = PUBLISH_TABLE_AT + countInPayload * PUBLISH_ROW_BYTES;
+            while (ordinal < run.firstOrdinal()) {
+                position += length(ordinal++);
+            }
+        }
+
+        private int length(int at) {
+            return payload.getInt(PUBLISH_TABLE_AT + at * PUBLISH_ROW_BYTES);
+        }
+
+        @Override
+        List<ReceivedMessage> next(int count) {
+            int end = Math.min(endOrdinal, ordinal + count);
+            List<ReceivedMessage> messages = new ArrayList<>(end - ordinal);
+            while (ordinal < end) {
+                int length = length(ordinal++);
+                messages.add(new LazyPulledMessage(queue, offset++, timestampMillis, payload.slice(position, length)));
+                position += length;
+            }
+            return messages;
+        }
+    }
+}

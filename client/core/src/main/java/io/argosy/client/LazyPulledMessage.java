@@ -1,0 +1,58 @@
+package io.argosy.client;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import io.argosy.proto.v2.Message;
+import io.argosy.wire.protocol.ProtoTimes;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/** A pulled message in the protobuf form in which its producer sent it. It is parsed on first access. */
+final class LazyPulledMessage extends ProtobufMessage {
+
+    private final ByteBuffer bytes;
+    private final long timestampMillis;
+    // Concurrent readers may both parse the message, which is harmless.
+    private volatile @Nullable Message parsed;
+
+    /**
+     * Creates the message without parsing it.
+     *
+     * @param bytes the encoded message, from position to limit; the buffer is not copied
+     */
+    LazyPulledMessage(QueueRef queue, long queueOffset, long timestampMillis, ByteBuffer bytes) {
+        super(queue, queueOffset);
+        this.bytes = bytes;
+        this.timestampMillis = timestampMillis;
+    }
+
+    @Override
+    Message message() {
+        Message known = parsed;
+        if (known == null) {
+            try {
+                // The bytes never change, so the body can be a view of them.
+                CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+                in.enableAliasing(true);
+                known = Message.parseFrom(in);
+            } catch (IOException e) {
+                throw new UncheckedIOException("message at " + queueOffset() + " of " + queue() + " is malformed", e);
+            }
+            parsed = known;
+        }
+        return known;
+    }
+
+    @Override
+    public Instant bornAt() {
+        return system().hasBornTimestamp() ? ProtoTimes.toJava(system().getBornTimestamp()) : storedAt();
+    }
+
+    @Override
+    public Instant storedAt() {
+        return Instant.ofEpochMilli(timestampMillis);
+    }
+}

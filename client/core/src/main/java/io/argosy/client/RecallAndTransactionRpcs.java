@@ -1,0 +1,113 @@
+package io.argosy.client;
+
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
+import io.argosy.client.internal.RequestTarget;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.send.MissingQueueErrors;
+import io.argosy.client.internal.send.PendingMessageTicket;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.EndTransactionRequest;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.RecallMessageRequest;
+import io.argosy.proto.v2.RecallMessageResponse;
+import io.argosy.proto.v2.TransactionResolution;
+import io.argosy.proto.v2.TransactionSource;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** The producer's RPCs that recall delayed messages and end transactions. All are idempotent. Thread-safe. */
+final class RecallAndTransactionRpcs {
+
+    private final ClusterLink link;
+    private final RequestHeaderSigner identity;
+    private final Duration timeout;
+    private final TransactionDecisionSender ends;
+
+    /**
+     * Creates the RPCs of one producer.
+     *
+     * @param timeout how long each request is retried
+     */
+    RecallAndTransactionRpcs(ClusterLink link, RequestHeaderSigner identity, Duration timeout) {
+        this.link = link;
+        this.identity = identity;
+        this.timeout = timeout;
+        this.ends = new TransactionDecisionSender(link, identity, timeout);
+    }
+
+    /** Recalls a delayed message. The result is false if the message was already delivered. */
+    CompletableFuture<Boolean> recall(String topic, String recallHandle) {
+        return link.staleRoutes().retrying(List.of(topic), timeout, () -> recallByRoute(topic, recallHandle));
+    }
+
+    private CompletableFuture<Boolean> recallByRoute(String topic, String recallHandle) {
+        return link.route(topic, timeout).thenCompose(route -> {
+            if (route.groups().isEmpty()) {
+                throw ArgosyException.of(MissingQueueErrors.any(topic));
+            }
+            return recall(
+                    RecallMessageRequest.newBuilder()
+                            .setTopic(RouteQueue.resource(identity.namespace(), topic))
+                            .setRecallHandle(recallHandle)
+                            .build(),
+                    route.groups());
+        });
+    }
+
+    /**
+     * Tries each broker group in turn. Only servers can parse the handle, and a broker group that does not hold the
+     * message responds with BAD_REQUEST.
+     */
+    private CompletableFuture<Boolean> recall(RecallMessageRequest request, List<String> brokerGroups) {
+        return link.request(
+                        new RequestTarget.Group(brokerGroups.get(0)),
+                        MessagingServiceGrpc.getRecallMessageMethod(),
+                        request,
+                        identity,
+                        "recalling a message of topic " + request.getTopic().getName(),
+                        timeout,
+                        RecallMessageResponse::getStatus)
+                .thenApply(answer -> true)
+                .exceptionallyCompose(failure -> {
+                    int code = CallFailure.unwrap(failure) instanceof CallFailure call ? call.code() : 0;
+                    if (code == Code.NOT_FOUND_VALUE) {
+                        return CompletableFuture.completedFuture(false);
+                    }
+                    return code == Code.BAD_REQUEST_VALUE && brokerGroups.size() > 1
+                            ? recall(request, brokerGroups.subList(1, brokerGroups.size()))
+                            : CompletableFuture.failedFuture(failure);
+                });
+    }
+
+    /** Commits a transaction of this producer, or rolls it back. */
+    CompletableFuture<Void> end(SendReceipt half, TransactionDecision decision) {
+        Optional<PendingMessageTicket> ticket = half.ticket();
+        if (ticket.isPresent()) {
+            return ends.end(half.queue(), ticket.get(), decision == TransactionDecision.COMMIT);
+        }
+        return end(
+                half.queue().group(),
+                EndTransactionRequest.newBuilder()
+                        .setTopic(RouteQueue.resource(
+                                identity.namespace(), half.queue().topic()))
+                        .setMessageId(half.messageId())
+                        .setTransactionId(half.transactionId())
+                        .setSource(TransactionSource.SOURCE_CLIENT),
+                decision);
+    }
+
+    /** Commits or rolls back a transaction by its ID. An unknown decision leaves the transaction open. */
+    CompletableFuture<Void> end(
+            String brokerGroup, EndTransactionRequest.Builder transaction, TransactionDecision decision) {
+        TransactionResolution resolution = switch (decision) {
+            case COMMIT -> TransactionResolution.COMMIT;
+            case ROLLBACK -> TransactionResolution.ROLLBACK;
+            case UNKNOWN -> TransactionResolution.TRANSACTION_RESOLUTION_UNSPECIFIED;
+        };
+        return ends.end(brokerGroup, transaction.setResolution(resolution).build());
+    }
+}

@@ -1,0 +1,244 @@
+package io.argosy.client;
+
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
+import io.argosy.client.internal.RequestTarget;
+import io.argosy.client.internal.ResponseCallback;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.ServerStreamingCall;
+import io.argosy.client.internal.StatusCodeClassifier;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.RenewLeasesRequest;
+import io.argosy.proto.v1.RenewLeasesResponse;
+import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.AckMessageResponse;
+import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
+import io.argosy.proto.v2.ChangeInvisibleDurationResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.grpc.MarshallerOverrides;
+import io.argosy.wire.protocol.ConsumerFailureText;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
+import io.argosy.wire.protocol.ProtoTimes;
+import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** The receive, acknowledge and lease RPCs that push consumers and simple consumers share. Thread-safe. */
+final class ReceiveAndAckRpcs {
+
+    /** The queue ID in a receive request, which lets the broker choose the queues. */
+    private static final int ANY_QUEUE = -1;
+
+    private static final MethodDescriptor<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE =
+            MarshallerOverrides.aliasing(MessagingServiceGrpc.getReceiveMessageMethod());
+
+    private final ClusterLink link;
+    private final RequestHeaderSigner identity;
+    private final String group;
+    private final Duration timeout;
+
+    /**
+     * Creates the RPCs of one consumer.
+     *
+     * @param timeout how long acknowledgements are retried
+     */
+    ReceiveAndAckRpcs(ClusterLink link, RequestHeaderSigner identity, String group, Duration timeout) {
+        this.link = link;
+        this.identity = identity;
+        this.group = group;
+        this.timeout = timeout;
+    }
+
+    /**
+     * The parameters of a receive request.
+     *
+     * @param invisible how long the messages are hidden from other consumers; empty for a push consumer, which renews
+     *     its leases
+     * @param attemptId an ID that is reused after a failed attempt, so that the server returns the same messages again
+     */
+    record ReceiveOptions(
+            String topic,
+            String brokerGroup,
+            Filter filter,
+            int messagesMax,
+            Optional<Duration> invisible,
+            Duration longPolling,
+            String attemptId) {}
+
+    /** A topic in one broker group. */
+    record TopicLocation(String topic, String brokerGroup) {}
+
+    /** The fields that identify a received message to the server, so that its body need not be kept in memory. */
+    record MessageHandle(TopicLocation place, String messageId, String receiptHandle) {
+        static MessageHandle of(ReceivedMessage message) {
+            return new MessageHandle(
+                    new TopicLocation(message.topic(), message.queue().group()),
+                    message.messageId(),
+                    message.receiptHandle());
+        }
+    }
+
+    /** Starts a receive request. The reply gets the messages, or an empty list if none arrived in time. */
+    Optional<ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse>> receive(
+            ReceiveOptions receive, ResponseCallback<List<ReceivedMessage>> reply) {
+        MessageQueue queue = RouteQueue.toProto(identity.namespace(), receive.topic, receive.brokerGroup, ANY_QUEUE);
+        ReceiveMessageRequest.Builder request = ReceiveMessageRequest.newBuilder()
+                .setGroup(RouteQueue.resource(identity.namespace(), group))
+                .setMessageQueue(queue)
+                .setFilterExpression(receive.filter.toProto())
+                .setBatchSize(receive.messagesMax)
+                .setAutoRenew(receive.invisible.isEmpty())
+                .setLongPollingTimeout(ProtoTimes.toProto(receive.longPolling))
+                .setAttemptId(receive.attemptId);
+        receive.invisible.ifPresentOrElse(
+                time -> request.setInvisibleDuration(ProtoTimes.toProto(time)),
+                () -> LeaseRenewalTerms.announce(request));
+        String what = "receiving from topic " + receive.topic + " for group " + group;
+        return ServerStreamingCall.start(
+                link,
+                receive.brokerGroup,
+                RECEIVE,
+                request.build(),
+                identity,
+                what,
+                receive.longPolling.plus(link.settings().requestTimeout()),
+                ResponseCallback.of(parts -> unpack(receive, what, parts, reply), reply::failed));
+    }
+
+    private static void unpack(
+            ReceiveOptions receive,
+            String what,
+            List<ReceiveMessageResponse> parts,
+            ResponseCallback<List<ReceivedMessage>> reply) {
+        Status status = Status.newBuilder()
+                .setCode(Code.INTERNAL_SERVER_ERROR)
+                .setMessage("the response had no status")
+                .build();
+        List<ReceivedMessage> messages = new ArrayList<>(Math.max(0, parts.size() - 2));
+        boolean whole = false;
+        for (ReceiveMessageResponse part : parts) {
+            switch (part.getContentCase()) {
+                case STATUS -> status = part.getStatus();
+                case MESSAGE -> messages.add(new DeliveredMessage(part.getMessage(), receive.brokerGroup));
+                case DELIVERY_TIMESTAMP -> whole = true;
+                case CONTENT_NOT_SET -> {}
+            }
+        }
+        if (status.getCode() == Code.OK && !whole && receive.invisible.isEmpty()) {
+            // Treat a truncated response as a failure. The retry reuses the attempt ID, so the broker resends all the
+            // messages without waiting for their leases to expire.
+            reply.failed(new CallFailure(
+                    CallFailure.Kind.UNKNOWN_OUTCOME, 0, what + " ended in the middle of the response"));
+        } else if (status.getCode() == Code.OK) {
+            reply.onResponse(messages);
+        } else if (status.getCode() == Code.MESSAGE_NOT_FOUND) {
+            reply.onResponse(List.of());
+        } else {
+            reply.failed(StatusCodeClassifier.failure(status, what));
+        }
+    }
+
+    /** Acknowledges one or more messages of one topic in one broker group. Each response entry has its own status. */
+    CompletableFuture<AckMessageResponse> ack(List<MessageHandle> messages) {
+        CompletableFuture<AckMessageResponse> result = new CompletableFuture<>();
+        link.call(
+                new RequestTarget.Group(messages.get(0).place.brokerGroup),
+                MessagingServiceGrpc.getAckMessageMethod(),
+                ackRequest(messages),
+                identity,
+                acknowledging(messages),
+                link.nanoTime() + timeout.toNanos(),
+                AckMessageResponse::getStatus,
+                ResponseCallback.of(result::complete, result::completeExceptionally));
+        return result;
+    }
+
+    /** As {@link #ack}, but fails if the broker rejects the request as a whole. */
+    CompletableFuture<AckMessageResponse> ackOrFail(List<MessageHandle> messages) {
+        return link.request(
+                new RequestTarget.Group(messages.get(0).place.brokerGroup),
+                MessagingServiceGrpc.getAckMessageMethod(),
+                ackRequest(messages),
+                identity,
+                acknowledging(messages),
+                timeout,
+                AckMessageResponse::getStatus);
+    }
+
+    private AckMessageRequest ackRequest(List<MessageHandle> messages) {
+        AckMessageRequest.Builder request = AckMessageRequest.newBuilder()
+                .setGroup(RouteQueue.resource(identity.namespace(), group))
+                .setTopic(RouteQueue.resource(identity.namespace(), messages.get(0).place.topic));
+        for (MessageHandle message : messages) {
+            request.addEntries(AckMessageEntry.newBuilder()
+                    .setMessageId(message.messageId())
+                    .setReceiptHandle(message.receiptHandle()));
+        }
+        return request.build();
+    }
+
+    private static String acknowledging(List<MessageHandle> messages) {
+        return "acknowledging " + messages.size() + " messages of topic " + messages.get(0).place.topic;
+    }
+
+    /** Renews 1 to {@link LeaseRenewalTerms#HANDLES_MAX} leases of one topic in one broker group. */
+    CompletableFuture<RenewLeasesResponse> renew(List<MessageHandle> messages, Duration requestTimeout) {
+        TopicLocation place = messages.get(0).place;
+        RenewLeasesRequest.Builder request = RenewLeasesRequest.newBuilder()
+                .setGroup(RouteQueue.resource(identity.namespace(), group))
+                .setTopic(RouteQueue.resource(identity.namespace(), place.topic));
+        messages.forEach(message -> request.addReceiptHandles(message.receiptHandle));
+        return link.request(
+                new RequestTarget.Group(place.brokerGroup),
+                CallsGrpc.getRenewLeasesMethod(),
+                request.build(),
+                identity,
+                "renewing leases of topic " + place.topic,
+                requestTimeout,
+                RenewLeasesResponse::getStatus);
+    }
+
+    /** Makes the message visible to its consumer group after the duration, and updates its receipt handle. */
+    CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(ReceivedMessage message, Duration invisible) {
+        return changeInvisible(MessageHandle.of(message), invisible, "").thenApply(answer -> {
+            if (!answer.getReceiptHandle().isEmpty()) {
+                message.receiptHandle(answer.getReceiptHandle());
+            }
+            return answer;
+        });
+    }
+
+    /**
+     * Changes the invisible duration of the message with the given handle.
+     *
+     * @param failure the reason for a push consumer's nack, formatted by {@link ConsumerFailureText}; may be empty
+     */
+    CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(
+            MessageHandle message, Duration invisible, String failure) {
+        ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
+                .setGroup(RouteQueue.resource(identity.namespace(), group))
+                .setTopic(RouteQueue.resource(identity.namespace(), message.place.topic))
+                .setReceiptHandle(message.receiptHandle())
+                .setMessageId(message.messageId())
+                .setInvisibleDuration(ProtoTimes.toProto(invisible));
+        ConsumerFailureText.into(request, failure);
+        return link.request(
+                new RequestTarget.Group(message.place.brokerGroup),
+                MessagingServiceGrpc.getChangeInvisibleDurationMethod(),
+                request.build(),
+                identity,
+                "changing the invisible duration of a message of topic " + message.place.topic,
+                timeout,
+                ChangeInvisibleDurationResponse::getStatus);
+    }
+}

@@ -1,0 +1,136 @@
+package io.argosy.client;
+
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Limits the bytes that a producer has accepted and that are not yet stored. While there is space, acquiring it is one
+ * atomic operation; otherwise the sender waits under the lock. Only {@link #tryAcquire} may overtake waiting senders.
+ */
+final class SendBufferLimiter {
+
+    private final long bytesMax;
+    private final AtomicLong usedBytes = new AtomicLong();
+    private final ReentrantLock lock = new ReentrantLock(true);
+    private final Condition spaceAvailable = lock.newCondition();
+    /**
+     * The number of waiting senders, changed under the lock. It is incremented before a waiter's last check for space,
+     * and read after space is released, so no wake-up is lost.
+     */
+    private volatile int waiters;
+
+    private volatile boolean closed;
+
+    private final ArgosyException.BufferFull full;
+
+    SendBufferLimiter(long bytesMax) {
+        this.bytesMax = bytesMax;
+        this.full = new ArgosyException.BufferFull(text("is full"), false);
+    }
+
+    /**
+     * Returns the exception for senders that do not wait. It is shared, because very many sends fail under overload.
+     */
+    ArgosyException.BufferFull full() {
+        return full;
+    }
+
+    /** Acquires space if it is available immediately. May overtake waiting senders. */
+    boolean tryAcquire(int sizeBytes) {
+        requireOpen();
+        return take(sizeBytes);
+    }
+
+    /**
+     * Acquires space, waiting if necessary. A message larger than the whole buffer is admitted when the buffer is
+     * empty.
+     *
+     * @throws ArgosyException.BufferFull if no space became available in time
+     */
+    void acquire(int sizeBytes, Duration maxBlock) {
+        if (waiters == 0 && !closed && take(sizeBytes)) {
+            return;
+        }
+        try {
+            await(sizeBytes, maxBlock);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ArgosyException("interrupted while waiting for space in the send buffer", 0, true);
+        }
+    }
+
+    private boolean take(int sizeBytes) {
+        long used = usedBytes.get();
+        while (used == 0 || used + sizeBytes <= bytesMax) {
+            long seen = usedBytes.compareAndExchange(used, used + sizeBytes);
+            if (seen == used) {
+                return true;
+            }
+            used = seen;
+        }
+        return false;
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // The lock is held.
+    private void await(int sizeBytes, Duration maxBlock) throws InterruptedException {
+        long leftNanos = maxBlock.toNanos();
+        lock.lockInterruptibly();
+        try {
+            waiters++;
+            while (!closed && !take(sizeBytes)) {
+                if (leftNanos <= 0) {
+                    throw new ArgosyException.BufferFull(
+                            text("was full for " + TimeUnit.NANOSECONDS.toMillis(maxBlock.toNanos()) + " ms"), true);
+                }
+                leftNanos = spaceAvailable.awaitNanos(leftNanos);
+            }
+            requireOpen();
+        } finally {
+            waiters--;
+            // Waiters wake each other, one at a time, so that a release does not wake all of them at once.
+            spaceAvailable.signal();
+            lock.unlock();
+        }
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new ArgosyException.Closed("the producer is closed");
+        }
+    }
+
+    void release(long sizeBytes) {
+        usedBytes.addAndGet(-sizeBytes);
+        if (waiters > 0) {
+            lock.lock();
+            try {
+                spaceAvailable.signal();
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    void close() {
+        closed = true;
+        lock.lock();
+        try {
+            spaceAvailable.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    long usedBytes() {
+        return usedBytes.get();
+    }
+
+    private String text(String since) {
+        return "the send buffer of " + bytesMax + " bytes " + since
+                + ": the cluster accepts messages more slowly than they are sent, or cannot be reached; slow"
+                + " down, or raise bufferBytes or maxBlock";
+    }
+}

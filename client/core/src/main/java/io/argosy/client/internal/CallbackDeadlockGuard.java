@@ -1,0 +1,76 @@
+package io.argosy.client.internal;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Tracks which threads are inside a client callback. Blocking there would deadlock the thread that delivers the
+ * response, so blocking calls throw instead.
+ */
+public final class CallbackDeadlockGuard {
+
+    private static final ThreadLocal<Boolean> INSIDE = ThreadLocal.withInitial(() -> false);
+
+    private static final ThreadLocal<Deque<Runnable>> AFTERWARDS = ThreadLocal.withInitial(ArrayDeque::new);
+
+    private CallbackDeadlockGuard() {}
+
+    public static void run(Runnable callback) {
+        boolean outer = INSIDE.get();
+        INSIDE.set(true);
+        try {
+            callback.run();
+        } finally {
+            INSIDE.set(outer);
+            Deque<Runnable> tasks = AFTERWARDS.get();
+            while (!outer && !tasks.isEmpty()) {
+                tasks.remove().run();
+            }
+        }
+    }
+
+    /**
+     * Runs the task immediately, or after the current callback if there is one. All outcomes of a batch are reported in
+     * one callback, so the requests that they trigger can be batched.
+     */
+    public static void defer(Runnable task) {
+        if (inside()) {
+            AFTERWARDS.get().add(task);
+        } else {
+            task.run();
+        }
+    }
+
+    public static boolean inside() {
+        return INSIDE.get();
+    }
+
+    public static void checkMayBlock() {
+        if (INSIDE.get()) {
+            throw new IllegalStateException(
+                    "a blocking call inside a client callback would deadlock; use the asynchronous form, or"
+                            + " chain with thenApplyAsync");
+        }
+    }
+
+    /** Waits until the future completes, normally or exceptionally. Returns false on timeout or interruption. */
+    public static boolean awaitEnd(CompletableFuture<?> future, Duration timeout) {
+        checkMayBlock();
+        try {
+            future.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return true;
+        } catch (ExecutionException e) {
+            return true;
+        } catch (TimeoutException e) {
+            return false;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+}

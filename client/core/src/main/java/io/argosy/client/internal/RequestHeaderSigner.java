@@ -1,0 +1,111 @@
+package io.argosy.client.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.client.internal.ClientSettings.AccessKey;
+import io.argosy.wire.auth.Hmac;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Metadata;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.HexFormat;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * Creates the request headers of one producer or consumer: its client ID, and a signature if it has an access key.
+ * Thread-safe.
+ */
+public final class RequestHeaderSigner {
+
+    /** The client version that is reported to servers. */
+    public static final String VERSION = "0.1.0";
+
+    private static final Metadata.Key<String> PROTOCOL = ClientHeaders.key("x-mq-protocol");
+    private static final DateTimeFormatter DATE_FORMAT =
+            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    /** How long a signature is reused. Servers tolerate hours of clock skew, so signing each call gains nothing. */
+    private static final long SIGNATURE_MILLIS = 60_000;
+
+    /**
+     * The value of the language header that tells brokers that this client chooses queues itself and processes the
+     * messages of a response in order.
+     */
+    private static final String IN_ORDER = "JAVA";
+
+    /**
+     * The value of the language header that tells brokers that this client processes the messages of a response
+     * concurrently. Brokers then put at most one message of each message group in a response.
+     */
+    private static final String CONCURRENT = "ARGOSY";
+
+    private final String clientId;
+    private final String language;
+    private final String namespace;
+    private final Optional<AccessKey> accessKey;
+    private final InstantSource clock;
+    private volatile Signed signed = new Signed("", "", Long.MIN_VALUE / 2);
+
+    public RequestHeaderSigner(String clientId, ClientSettings settings) {
+        this(clientId, IN_ORDER, settings);
+    }
+
+    private RequestHeaderSigner(String clientId, String language, ClientSettings settings) {
+        this.clientId = clientId;
+        this.language = language;
+        this.namespace = settings.namespace();
+        this.accessKey = settings.accessKey();
+        this.clock = settings.clock();
+    }
+
+    /** Returns the identity of a consumer that processes all messages of a response concurrently. */
+    public static RequestHeaderSigner concurrent(String clientId, ClientSettings settings) {
+        return new RequestHeaderSigner(clientId, CONCURRENT, settings);
+    }
+
+    public String clientId() {
+        return clientId;
+    }
+
+    public String namespace() {
+        return namespace;
+    }
+
+    /** Returns new headers for one call. They cannot be shared, because gRPC modifies them. */
+    Metadata headers() {
+        Metadata headers = new Metadata();
+        headers.put(ClientHeaders.CLIENT_ID, clientId);
+        headers.put(ClientHeaders.LANGUAGE, language);
+        headers.put(ClientHeaders.CLIENT_VERSION, VERSION);
+        headers.put(PROTOCOL, "v2");
+        if (!namespace.isEmpty()) {
+            headers.put(ClientHeaders.NAMESPACE, namespace);
+        }
+        accessKey.ifPresent(key -> sign(headers, key));
+        return headers;
+    }
+
+    private void sign(Metadata headers, AccessKey key) {
+        Signed current = signed;
+        Instant now = clock.instant();
+        if (Math.abs(now.toEpochMilli() - current.atMillis) > SIGNATURE_MILLIS) {
+            String dateTime = DATE_FORMAT.format(now);
+            current = new Signed(dateTime, signature(key.secretKey(), dateTime), now.toEpochMilli());
+            signed = current;
+        }
+        headers.put(ClientHeaders.DATE_TIME, current.dateTime);
+        headers.put(
+                ClientHeaders.AUTHORIZATION,
+                "MQv2-HMAC-SHA1 Credential=" + key.accessKey() + ", SignedHeaders=x-mq-date-time, Signature="
+                        + current.signature);
+    }
+
+    static String signature(String secretKey, String dateTime) {
+        byte[] code = Hmac.SHA1.sign(secretKey.getBytes(UTF_8), dateTime.getBytes(UTF_8));
+        return HexFormat.of().withUpperCase().formatHex(code);
+    }
+
+    private record Signed(String dateTime, String signature, long atMillis) {}
+}

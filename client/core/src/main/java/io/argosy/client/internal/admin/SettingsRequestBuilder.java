@@ -1,0 +1,89 @@
+package io.argosy.client.internal.admin;
+
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.GroupSettingsInfo;
+import io.argosy.proto.v1.IfAllFail;
+import io.argosy.proto.v1.TopicInfo;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Builds the request for each broker group when the settings of a topic or consumer group change in several. Broker
+ * groups copy settings from each other, and the newest timestamp wins, so all requests carry the same timestamp. A
+ * request also includes the earlier changes that its broker group missed, because that group's outdated values would
+ * otherwise overwrite them.
+ */
+public final class SettingsRequestBuilder {
+
+    private SettingsRequestBuilder() {}
+
+    /**
+     * Returns the topic description with the newest settings, which all broker groups will adopt. The collection must
+     * not be empty.
+     */
+    public static TopicInfo among(Collection<TopicInfo> places) {
+        return Collections.max(places, Comparator.comparingLong(TopicInfo::getChangedMillis));
+    }
+
+    /**
+     * Builds one broker group's request to alter a topic.
+     *
+     * @param all the topic in every broker group that hosts it, including this one
+     */
+    public static AlterTopicRequest.Builder ofTopic(
+            AlterTopicRequest change, TopicInfo here, Collection<TopicInfo> all, long nowMillis) {
+        TopicInfo newest = among(all);
+        AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
+        if (here.getChangedMillis() < newest.getChangedMillis()) {
+            request.setRetentionMillis(newest.getRetentionMillis())
+                    .setWhenFull(newest.getWhenFull())
+                    .setPermission(newest.getPermission());
+        }
+        return request.mergeFrom(change).setChangedMillis(Math.max(nowMillis, newest.getChangedMillis() + 1));
+    }
+
+    /**
+     * Builds one broker group's request to configure a consumer group, creating it there if necessary.
+     *
+     * @param all the consumer group's explicit settings in each broker group that has it
+     */
+    public static ConfigureGroupRequest ofGroup(
+            ConfigureGroupRequest change,
+            Optional<ConfigureGroupRequest> here,
+            Collection<ConfigureGroupRequest> all,
+            long nowMillis) {
+        ConfigureGroupRequest newest = all.stream()
+                .max(Comparator.comparingLong(ConfigureGroupRequest::getChangedMillis))
+                .orElse(ConfigureGroupRequest.getDefaultInstance());
+        boolean missed = here.map(own -> own.getChangedMillis() < newest.getChangedMillis())
+                .orElse(true);
+        ConfigureGroupRequest.Builder request = missed ? newest.toBuilder() : ConfigureGroupRequest.newBuilder();
+        // mergeFrom would append the delays, and keep an old pause reason if the change has none.
+        if (change.hasDelays()) {
+            request.clearDelays();
+        }
+        if (change.hasPauseMillis()) {
+            request.clearPausedUntilMillis().clearPauseReason();
+        }
+        return request.mergeFrom(change)
+                .setCreate(here.isEmpty())
+                .setChangedMillis(Math.max(nowMillis, newest.getChangedMillis() + 1))
+                .build();
+    }
+
+    /** Returns whether a broker group ignored the requested {@code ifAllFail}, because it runs an older version. */
+    public static boolean ignoredIfAllFail(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
+        return change.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
+                && results.stream().anyMatch(result -> result.getIfAllFail() != change.getIfAllFail());
+    }
+
+    /** Returns whether a broker group ignored the requested acknowledgement timeout, because it runs an older version. */
+    public static boolean ignoredAckTimeout(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
+        return change.getAckTimeoutMillis() != 0
+                && results.stream().anyMatch(result -> result.getAckTimeoutMillis() == 0);
+    }
+}

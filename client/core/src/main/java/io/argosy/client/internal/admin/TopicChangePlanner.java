@@ -1,0 +1,64 @@
+package io.argosy.client.internal.admin;
+
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.wire.route.TopicPlacementPolicy;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Validates and plans a change to a topic in one or more broker groups. Shared by the admin API and the CLI.
+ *
+ * @param change the requested change, whose queue count is the total over all broker groups
+ * @param places the topic in each broker group that hosts it
+ */
+public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, TopicInfo> places) {
+
+    /** The part of an error message that says why a FIFO topic cannot span broker groups. */
+    public static final String FIFO_IN_ONE =
+            "must be hosted on one broker group, because clients cannot keep the order across several";
+
+    /**
+     * Returns whether a broker group that is down can safely copy this change from the others later. That is false for
+     * a change of the queue count or topic type, which needs all broker groups to respond first. Without that rule, the
+     * reachable groups could permanently get too many queues, or a FIFO topic could span several groups.
+     */
+    public static boolean isCopied(AlterTopicRequest change) {
+        return change.getQueueCount() == 0 && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED;
+    }
+
+    /** Returns the reason why the change is invalid, or empty if it is valid. */
+    public Optional<String> problem() {
+        if (places.size() > 1
+                && change.getType() == TopicType.TOPIC_TYPE_FIFO
+                && places.values().stream().anyMatch(topic -> topic.getType() != change.getType())) {
+            return Optional.of("topic " + change.getName() + " is hosted on " + String.join(", ", places.keySet())
+                    + ", and one of type fifo " + FIFO_IN_ONE);
+        }
+        int queues = shares().stream().mapToInt(Integer::intValue).sum();
+        return change.getQueueCount() != 0 && change.getQueueCount() < queues
+                ? Optional.of("topic " + change.getName() + " has " + queues + " queues, and queues cannot be removed")
+                : Optional.empty();
+    }
+
+    /** Returns the request for each broker group. */
+    public SortedMap<String, AlterTopicRequest> requests(long nowMillis) {
+        Iterator<Integer> grown =
+                TopicPlacementPolicy.grown(shares(), change.getQueueCount()).iterator();
+        SortedMap<String, AlterTopicRequest> requests = new TreeMap<>();
+        places.forEach((where, topic) -> requests.put(
+                where,
+                SettingsRequestBuilder.ofTopic(change, topic, places.values(), nowMillis)
+                        .setQueueCount(change.getQueueCount() == 0 ? 0 : grown.next())
+                        .build()));
+        return requests;
+    }
+
+    private List<Integer> shares() {
+        return places.values().stream().map(TopicInfo::getQueueCount).toList();
+    }
+}

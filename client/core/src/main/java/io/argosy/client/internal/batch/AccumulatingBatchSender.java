@@ -1,0 +1,644 @@
+package io.argosy.client.internal.batch;
+
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.client.SendListener;
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.ProduceStreams;
+import io.argosy.client.internal.ProduceStreams.OutgoingBatch;
+import io.argosy.client.internal.StaleRouteRefresher;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.InFlightLimiter;
+import io.argosy.client.internal.send.LaneSender;
+import io.argosy.client.internal.send.MissingQueueErrors;
+import io.argosy.client.internal.send.Partitioner;
+import io.argosy.client.internal.send.SendLane;
+import io.argosy.client.internal.send.SenderContext;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.CompactBatchBuilder.HeaderFields;
+import io.argosy.wire.batch.CompactBatchBuilder.SealedBatch;
+import io.argosy.wire.bulk.InboundProduceRequest;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Accumulates messages into batches in Argosy's compact binary format, and decides when each batch is sent.
+ *
+ * <p>Each queue has at most one batch in flight. To deduplicate retries, the cluster therefore needs only the latest
+ * sequence number of each producer and queue.
+ *
+ * <p>A batch is sent immediately if its topic has nothing else queued or in flight. Otherwise it is sent when it is
+ * full, when it can share a request with another small batch, or one linger time after the topic's last request. A
+ * single sender thus never waits, and a busy producer sends large batches. Batching matters because even a small
+ * request costs every replica an fsync and a dozen thread switches.
+ *
+ * <p>A batch for a broker group that is down moves to another group with the same message IDs, unless one of its
+ * messages requires a specific queue. If the first group had stored the batch, its messages are duplicated.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSendBacklog> {
+
+    private static final Logger log = LoggerFactory.getLogger(AccumulatingBatchSender.class);
+
+    /** The approximate memory overhead of an accepted message, which is mostly its future. */
+    public static final int OVERHEAD_BYTES = 64;
+
+    /** The maximum total size of the batches that share one request. */
+    private static final int SHARED_BYTES_MAX = 64 << 10;
+
+    /** A request may exceed {@link #SHARED_BYTES_MAX} if its batches are at most this large on average. */
+    private static final int SMALL_BATCH_BYTES = 8 << 10;
+
+    /** The maximum size of a request of small batches. Eight such requests fill the default in-flight limit. */
+    private static final int SMALL_BATCHES_BYTES_MAX = 512 << 10;
+
+    private static final long WATCH_MILLIS = 100;
+
+    private final ProduceStreams streams;
+    private final long producer;
+    private final BodyBufferPool bodies;
+
+    /**
+     * The topics that have batches ready to send. They take turns, one request each, so that a request can combine
+     * several batches of one topic.
+     */
+    private final Set<TopicSendBacklogs> readyTopics = new LinkedHashSet<>();
+
+    private final IntrusiveList<SendBatch> unfinished = new IntrusiveList<>();
+    private int idCounter;
+
+    /** Whether {@link #moveStranded} is scheduled. */
+    private boolean watching;
+
+    /**
+     * Creates a sender.
+     *
+     * @param producer the nonzero producer ID by which the cluster deduplicates retries
+     * @param firstId the initial value of the message ID counter
+     */
+    public AccumulatingBatchSender(SenderContext origin, long producer, int firstId) {
+        super(origin);
+        this.streams = new ProduceStreams(link, origin.identity());
+        this.producer = producer;
+        this.idCounter = firstId;
+        this.bodies = new BodyBufferPool(options.batchBytesMax());
+        begin();
+    }
+
+    /** Creates the state of a topic, which callers pass to {@link #add}. */
+    public TopicSendBacklogs topic(TopicRoute route) {
+        TopicSendBacklogs topic = new TopicSendBacklogs(route.topic(), firstQueue, link.nanoTime(), link::isDown);
+        learn(topic, route);
+        return topic;
+    }
+
+    public void learn(TopicSendBacklogs topic, TopicRoute route) {
+        lock.lock();
+        try {
+            topic.learn(route);
+            if (!topic.isIdle()) {
+                watch();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Adds a message to a batch.
+     *
+     * @param messageBytes the message's approximate size in the batch
+     * @param heldBytes the send buffer space that was acquired for the message
+     * @throws CallFailure if the sender is closed or the topic has no queue for the message
+     */
+    public void add(
+            TopicSendBacklogs topic,
+            Message message,
+            int messageBytes,
+            @Nullable SendListener listener,
+            int heldBytes) {
+        List<InFlightLimiter.Request> leaving;
+        lock.lock();
+        try {
+            requireOpen();
+            QueueSendBacklog backlog = choose(topic, message);
+            SendBatch batch = append(backlog, messageBytes);
+            batch.add(message, listener, heldBytes);
+            leaving = added(batch, message);
+        } finally {
+            lock.unlock();
+        }
+        InFlightLimiter.sendAll(leaving);
+    }
+
+    /**
+     * Like {@link #add}, for a delayed or transactional message.
+     *
+     * @param dueMillis the delivery time; see {@link CompactBatchBuilder#due}
+     * @return false if the message must be sent individually. That is the case if its broker group is not known to
+     *     support such batches, or if its delivery time does not fit the open batch. Starting a new batch instead could
+     *     produce many one-message batches, which would be sent one after another.
+     */
+    boolean addDeferred(
+            TopicSendBacklogs topic,
+            Message message,
+            long dueMillis,
+            int messageBytes,
+            @Nullable SendListener listener,
+            int heldBytes) {
+        List<InFlightLimiter.Request> leaving;
+        lock.lock();
+        try {
+            requireOpen();
+            QueueSendBacklog backlog = choose(topic, message);
+            SendBatch open = backlog.waiting.peekLast();
+            if (!link.takesBatchVersion2(backlog.queue.group())
+                    || (open != null && accepts(open, messageBytes) && !open.messages.acceptsDue(dueMillis))) {
+                return false;
+            }
+            SendBatch batch = append(backlog, messageBytes);
+            batch.add(message, listener, heldBytes);
+            batch.messages.due(dueMillis);
+            leaving = added(batch, message);
+        } finally {
+            lock.unlock();
+        }
+        InFlightLimiter.sendAll(leaving);
+        return true;
+    }
+
+    /** Reschedules the batch's queue after a message was added to the batch, and returns the requests to send now. */
+    private List<InFlightLimiter.Request> added(SendBatch batch, Message message) {
+        batch.anyQueue &= Partitioner.isAny(message);
+        if (batch.backlog.topic.isIdle()) {
+            makeReady(batch.backlog);
+        } else {
+            consider(batch.backlog);
+        }
+        return departures.takeReady();
+    }
+
+    private QueueSendBacklog choose(TopicSendBacklogs topic, Message message) {
+        int queues = topic.size();
+        if (queues == 0) {
+            throw MissingQueueErrors.any(topic.topic);
+        }
+        OptionalInt wanted = Partitioner.of(message, queues);
+        if (wanted.isEmpty()) {
+            return topic.next();
+        }
+        if (wanted.getAsInt() >= queues) {
+            // Name servers learn of a new topic shortly after its creation, so a retry may find the queue.
+            link.refresh(topic.topic);
+            throw MissingQueueErrors.at(wanted.getAsInt(), topic.topic, queues);
+        }
+        return topic.at(wanted.getAsInt());
+    }
+
+    /** Returns the batch that the message goes into, starting a new one if necessary. */
+    private SendBatch append(QueueSendBacklog backlog, int messageBytes) {
+        SendBatch open = backlog.waiting.peekLast();
+        if (open == null || !accepts(open, messageBytes)) {
+            if (open != null && backlog.equals(backlog.topic.sticky)) {
+                backlog.topic.sticky = null;
+            }
+            long now = link.nanoTime();
+            open = new SendBatch(backlog, bodies.take(), now, now + deliveryNanos, flushing);
+            backlog.waiting.add(open);
+            unfinished.add(open.link);
+            if (backlog.topic.hasOtherGroup(backlog)) {
+                watch();
+            }
+        }
+        backlog.assigned++;
+        return open;
+    }
+
+    /**
+     * Returns whether the batch accepts the message. A batch that has waited a tenth of the delivery timeout accepts no
+     * more, so that later messages get most of their timeout.
+     */
+    private boolean accepts(SendBatch open, int messageBytes) {
+        // Use the timestamp of the last periodic expiry check as the current time, because reading the clock costs as
+        // much as adding the message.
+        return open.hasRoom(messageBytes, options.batchCountMax(), options.batchBytesMax())
+                && sweptNanos - open.createdNanos <= tenthNanos;
+    }
+
+    private boolean isFull(SendBatch batch) {
+        return !batch.hasRoom(1, options.batchCountMax(), options.batchBytesMax());
+    }
+
+    /**
+     * Returns the remaining linger time of a queue's oldest batch. A queue that has waited longer never has more time
+     * left, so the queue that has waited longest is due first.
+     */
+    @Override
+    protected long leftNanos(QueueSendBacklog backlog) {
+        SendBatch head = backlog.waiting.element();
+        boolean leaves = lingerNanos == 0 || closed || head.skipsLinger || backlog.waiting.size() > 1 || isFull(head);
+        if (leaves) {
+            return 0;
+        }
+        long now = link.nanoTime();
+        return lingerNanos - Math.max(now - head.createdNanos, now - backlog.topic.lastSentNanos);
+    }
+
+    @Override
+    protected void linger(QueueSendBacklog backlog, long nanos) {
+        if (backlog.state == SendLane.State.IDLE) {
+            backlog.state = SendLane.State.LINGERING;
+            backlog.topic.lingering.add(backlog.link);
+            armTimer(backlog.topic, nanos);
+        }
+    }
+
+    @Override
+    protected void makeReady(QueueSendBacklog backlog) {
+        backlog.topic.lingering.remove(backlog.link);
+        backlog.state = SendLane.State.READY;
+        backlog.topic.busy++;
+        backlog.topic.ready.add(backlog.link);
+        readyTopics.add(backlog.topic);
+    }
+
+    private void armTimer(TopicSendBacklogs topic, long delayNanos) {
+        if (!topic.timerArmed) {
+            topic.timerArmed = link.afterNanos(delayNanos, () -> lingerOver(topic));
+        }
+    }
+
+    private void lingerOver(TopicSendBacklogs topic) {
+        change(() -> {
+            topic.timerArmed = false;
+            while (!topic.lingering.isEmpty()) {
+                QueueSendBacklog oldest = topic.lingering.first();
+                long leftNanos = leftNanos(oldest);
+                if (leftNanos > 0) {
+                    armTimer(topic, leftNanos);
+                    break;
+                }
+                makeReady(oldest);
+            }
+        });
+    }
+
+    /** A batch being sent, with its sequence number and message IDs. */
+    private record LabeledBatch(SendBatch batch, HeaderFields labels) {}
+
+    /** A batch that the broker has stored; see {@link ProduceStreams.BatchCallback#stored}. */
+    private record StoredBatch(SendBatch batch, long baseOffset, int topicId, boolean untouched) {}
+
+    /** The batches of one request. The count of those still in flight is guarded by the lock. */
+    private final class Request implements InFlightLimiter.Request {
+        private final List<LabeledBatch> batches = new ArrayList<>(1);
+        private long sizeBytes;
+        private int open;
+
+        /** Stored batches that are not completed yet. Guarded by this request. */
+        private List<StoredBatch> stored = List.of();
+
+        synchronized void addStored(StoredBatch batch) {
+            if (stored.isEmpty()) {
+                stored = new ArrayList<>(batches.size());
+            }
+            stored.add(batch);
+        }
+
+        synchronized List<StoredBatch> takeStored() {
+            List<StoredBatch> taken = stored;
+            stored = List.of();
+            return taken;
+        }
+
+        @Override
+        public long sizeBytes() {
+            return sizeBytes;
+        }
+
+        @Override
+        public void send() {
+            streams.send(batches.stream().map(leaving -> parcel(this, leaving)).toList());
+        }
+    }
+
+    @Override
+    public boolean hasReady() {
+        return !readyTopics.isEmpty();
+    }
+
+    /**
+     * Builds the next request. Small batches of one topic share the request, even those whose linger time has not
+     * ended, because they would otherwise need their own request later. A large batch is sent alone, because it would
+     * delay the others.
+     */
+    @Override
+    public InFlightLimiter.Request next() {
+        Request request = new Request();
+        TopicSendBacklogs topic = readyTopics.iterator().next();
+        QueueSendBacklog first = topic.ready.first();
+        QueueSendBacklog next = first;
+        do {
+            SendBatch batch = takeFirst(next);
+            request.batches.add(new LabeledBatch(batch, label(next, batch)));
+            request.sizeBytes += batch.sizeBytes();
+            if (topic.ready.isEmpty() && !topic.lingering.isEmpty()) {
+                QueueSendBacklog oldest = topic.lingering.first();
+                if (canShareRequest(oldest, first, request)) {
+                    makeReady(oldest);
+                }
+            }
+            next = topic.ready.isEmpty() ? null : topic.ready.first();
+        } while (next != null && canShareRequest(next, first, request));
+        readyTopics.remove(topic);
+        if (next != null) {
+            readyTopics.add(topic);
+        }
+        topic.lastSentNanos = link.nanoTime();
+        request.open = request.batches.size();
+        return request;
+    }
+
+    private static boolean canShareRequest(QueueSendBacklog next, QueueSendBacklog first, Request request) {
+        int smallBytesMax = Math.min(SMALL_BATCHES_BYTES_MAX, (request.batches.size() + 1) * SMALL_BATCH_BYTES);
+        int bytesMax = Math.max(SHARED_BYTES_MAX, smallBytesMax);
+        return next.queue.group().equals(first.queue.group())
+                && request.batches.size() < InboundProduceRequest.BATCHES_MAX
+                && request.sizeBytes + next.waiting.element().messages.sizeBytes() <= bytesMax;
+    }
+
+    private SendBatch takeFirst(QueueSendBacklog backlog) {
+        backlog.topic.ready.remove(backlog.link);
+        backlog.state = SendLane.State.IN_FLIGHT;
+        SendBatch batch = backlog.waiting.remove();
+        if (backlog.equals(backlog.topic.sticky) && backlog.waiting.isEmpty()) {
+            backlog.topic.sticky = null;
+        }
+        return batch;
+    }
+
+    private HeaderFields label(QueueSendBacklog backlog, SendBatch batch) {
+        if (!batch.hasIds()) {
+            batch.identify(producer, link.settings().clock().millis(), idCounter);
+            idCounter += batch.count();
+        }
+        return batch.labels(++backlog.sequence);
+    }
+
+    private OutgoingBatch parcel(Request request, LabeledBatch leaving) {
+        SendBatch batch = leaving.batch;
+        Supplier<SealedBatch> sealed = () -> batch.messages.seal(leaving.labels, options.compression());
+        return new OutgoingBatch(batch.backlog.queue, sealed, batch.deadlineNanos, new ProduceStreams.BatchCallback() {
+            @Override
+            public void stored(long baseOffset, int topicId, boolean untouched) {
+                request.addStored(new StoredBatch(batch, baseOffset, topicId, untouched && !batch.sentBefore));
+            }
+
+            @Override
+            public void responseEnded() {
+                completeStored(request);
+            }
+
+            @Override
+            public boolean isAbandoned() {
+                return batch.stranded;
+            }
+
+            @Override
+            public void failed(CallFailure failure) {
+                batch.maybeStored |= failure.mayHaveTakenEffect();
+                if (StaleRouteRefresher.isIndicatedBy(failure) && !batch.maybeStored) {
+                    reroute(request, batch, failure);
+                    return;
+                }
+                // If no other broker group is available now, retry the batch in its original broker group, which may
+                // have recovered.
+                if (!batch.stranded
+                        || !requeue(
+                                request,
+                                batch,
+                                failure,
+                                from -> failoverTarget(batch).or(() -> Optional.of(from)))) {
+                    failBatch(request, batch, failure);
+                }
+            }
+        });
+    }
+
+    /** Completes the batches together, so that the lock is taken and a waiting sender is woken only once. */
+    private void completeStored(Request request) {
+        List<StoredBatch> stored = request.takeStored();
+        if (stored.isEmpty()) {
+            return;
+        }
+        List<SendBatch> batches = stored.stream().map(StoredBatch::batch).toList();
+        release(batches);
+        change(() -> stored.forEach(each -> finish(request, each.batch, each.untouched)));
+        runCallbacks(batches, () -> stored.forEach(each -> each.batch.succeed(owner, each.baseOffset, each.topicId)));
+    }
+
+    private void failBatch(Request request, SendBatch batch, CallFailure failure) {
+        log.debug("batch failed queue={} messages={} reason={}", batch.backlog.ref, batch.count(), failure);
+        owner.release(batch.heldBytes());
+        change(() -> finish(request, batch, false));
+        ArgosyException exception = owner.exception(failure);
+        runCallbacks(List.of(batch), () -> batch.failed(owner, exception));
+    }
+
+    /**
+     * Retries a batch after the broker responded that its queue does not exist. Later batches for that queue wait
+     * meanwhile, which keeps the order.
+     */
+    private void reroute(Request request, SendBatch batch, CallFailure failure) {
+        // The queue may be gone because the topic was replaced by a restored topic with fewer queues. If any queue will
+        // do, try queue 0.
+        if (batch.anyQueue && requeue(request, batch, failure, from -> from.topic.fallback(from))) {
+            return;
+        }
+        link.staleRoutes()
+                .refreshForRetry(batch.backlog.topic.topic, batch.routeRetries++, batch.deadlineNanos)
+                .thenAccept(retry -> {
+                    if (!retry || !requeue(request, batch, failure, from -> followRoute(batch))) {
+                        failBatch(request, batch, failure);
+                    }
+                });
+    }
+
+    /**
+     * Finds the queue to which a rejected batch goes in the refreshed route, and returns that queue's list of unsent
+     * batches. If the batch requires a specific queue, the batches behind it move there too, in order.
+     */
+    private Optional<QueueSendBacklog> followRoute(SendBatch batch) {
+        QueueSendBacklog from = batch.backlog;
+        // Delayed and transactional batches need version 2 of the batch format. Do not move them until the new broker
+        // group is known to support it, which the client learns shortly after the route.
+        Optional<QueueSendBacklog> target = from.topic
+                .afterRefresh(batch)
+                .map(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()) ? to : from);
+        if (!batch.anyQueue && target.isPresent() && !target.get().equals(from)) {
+            while (!from.waiting.isEmpty()) {
+                move(from.waiting.removeLast(), target.get());
+            }
+        }
+        return target;
+    }
+
+    /**
+     * Ends a batch, so that the next batch for its queue can be sent, and releases its byte array. Called with the lock
+     * held.
+     *
+     * @param untouched whether no stream still reads the array, so that it can be reused
+     */
+    private void finish(Request request, SendBatch batch, boolean untouched) {
+        endFlight(request, batch);
+        unfinished.remove(batch.link);
+        if (untouched) {
+            bodies.giveBack(batch.messages.array());
+        }
+        consider(batch.backlog);
+    }
+
+    /** Records that the batch is no longer in flight. */
+    private void endFlight(Request request, SendBatch batch) {
+        batch.backlog.state = SendLane.State.IDLE;
+        batch.backlog.topic.busy--;
+        request.open--;
+        if (request.open == 0) {
+            departures.releaseRequest(this);
+        }
+        departures.releaseBytes(batch.sizeBytes());
+    }
+
+    // --- Failover between broker groups.
+
+    private void watch() {
+        if (!watching) {
+            watching = link.after(WATCH_MILLIS, () -> change(this::moveStranded));
+        }
+    }
+
+    /** Moves batches away from broker groups that are down. Reschedules itself while any batch could move. */
+    private void moveStranded() {
+        watching = false;
+        long now = link.nanoTime();
+        for (SendBatch batch : unfinished) {
+            QueueSendBacklog from = batch.backlog;
+            if (!batch.anyQueue || !from.topic.hasOtherGroup(from)) {
+                continue;
+            }
+            watch();
+            if (now - batch.createdNanos < FAILOVER_NANOS) {
+                break; // Stop, because the remaining batches are newer and so have not waited long enough either.
+            }
+            failoverTarget(batch).ifPresent(to -> {
+                if (from.waiting.remove(batch)) {
+                    idleIfEmpty(from);
+                    move(batch, to);
+                } else {
+                    batch.stranded = true;
+                }
+            });
+        }
+    }
+
+    /** Returns the send backlog of a queue in another broker group, if the batch's own broker group is unreachable. */
+    private Optional<QueueSendBacklog> failoverTarget(SendBatch batch) {
+        return batch.backlog
+                .topic
+                .failoverTarget(batch.backlog)
+                .filter(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()));
+    }
+
+    private void move(SendBatch batch, QueueSendBacklog to) {
+        batch.backlog = to;
+        batch.skipsLinger = true;
+        to.waiting.addFirst(batch);
+        consider(to);
+    }
+
+    /**
+     * Requeues a batch that was in flight. Returns false if it has no target, has expired, or the producer is closed.
+     */
+    private boolean requeue(
+            Request request,
+            SendBatch batch,
+            CallFailure failure,
+            Function<QueueSendBacklog, Optional<QueueSendBacklog>> target) {
+        AtomicBoolean moved = new AtomicBoolean();
+        change(() -> {
+            QueueSendBacklog from = batch.backlog;
+            if (closed || failure.kind() == CallFailure.Kind.CLOSED || link.nanoTime() - batch.deadlineNanos >= 0) {
+                return;
+            }
+            Optional<QueueSendBacklog> to = target.apply(from);
+            if (to.isEmpty()) {
+                return;
+            }
+            endFlight(request, batch);
+            batch.stranded = false;
+            batch.sentBefore = true;
+            move(batch, to.get());
+            consider(from);
+            moved.set(true);
+        });
+        return moved.get();
+    }
+
+    @Override
+    protected List<SendBatch> takeWaiting(Predicate<SendBatch> meant) {
+        List<SendBatch> taken = new ArrayList<>(0);
+        for (SendBatch batch : unfinished) {
+            if (!meant.test(batch)) {
+                break; // The remaining batches are newer.
+            }
+            if (batch.backlog.waiting.remove(batch)) {
+                unfinished.remove(batch.link);
+                idleIfEmpty(batch.backlog);
+                taken.add(batch);
+            }
+        }
+        return taken;
+    }
+
+    private void idleIfEmpty(QueueSendBacklog backlog) {
+        if (!backlog.waiting.isEmpty() || backlog.state == SendLane.State.IN_FLIGHT) {
+            return;
+        }
+        if (backlog.state == SendLane.State.READY) {
+            backlog.topic.busy--;
+            backlog.topic.ready.remove(backlog.link);
+            if (backlog.topic.ready.isEmpty()) {
+                readyTopics.remove(backlog.topic);
+            }
+        }
+        backlog.topic.lingering.remove(backlog.link);
+        backlog.state = SendLane.State.IDLE;
+    }
+
+    @Override
+    protected void skipLinger() {
+        for (SendBatch batch : unfinished) {
+            batch.skipsLinger = true;
+            if (batch.backlog.state == SendLane.State.LINGERING) {
+                makeReady(batch.backlog);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        super.close();
+        streams.close();
+    }
+}

@@ -1,0 +1,115 @@
+package io.argosy.client.internal.batch;
+
+import io.argosy.client.Message;
+import io.argosy.client.SendListener;
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.SenderContext;
+import io.argosy.wire.batch.CompactBatch;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends transactional messages and delayed messages in batches. A batch holds only one of the two kinds, so each kind
+ * has its own sender and producer ID. With one sender, alternating kinds would produce batches of one message.
+ * Thread-safe.
+ */
+public final class DelayedAndHalfBatchSender {
+
+    /**
+     * The longest delay of a batched message. It is one day below the brokers' limit as a safety margin, because one
+     * rejected message would fail its whole batch.
+     */
+    private static final Duration DELAY_MAX = Duration.ofDays(365);
+
+    private final ClusterLink link;
+    private final Duration maxBlock;
+    private final SenderWithTopics halves;
+    private final SenderWithTopics delayed;
+
+    private record SenderWithTopics(AccumulatingBatchSender sender, Map<String, TopicSendBacklogs> topics) {
+
+        void learn(TopicRoute route) {
+            TopicSendBacklogs known = topics.get(route.topic());
+            if (known != null) {
+                sender.learn(known, route);
+            }
+        }
+    }
+
+    /** Creates one {@link AccumulatingBatchSender} for each kind, with a producer ID and first message ID from the suppliers. */
+    public DelayedAndHalfBatchSender(SenderContext origin, LongSupplier producers, IntSupplier firstIds) {
+        this.link = origin.link();
+        this.maxBlock = origin.options().maxBlock();
+        this.halves = new SenderWithTopics(
+                new AccumulatingBatchSender(origin, producers.getAsLong(), firstIds.getAsInt()),
+                new ConcurrentHashMap<>());
+        this.delayed = new SenderWithTopics(
+                new AccumulatingBatchSender(origin, producers.getAsLong(), firstIds.getAsInt()),
+                new ConcurrentHashMap<>());
+    }
+
+    /**
+     * Adds a message, like {@link AccumulatingBatchSender#add}. The topic's route must be cached.
+     *
+     * @param half whether the message belongs to a transaction
+     * @return false if the message must be sent individually. This includes any message that a broker might reject,
+     *     because it would fail its whole batch.
+     * @throws CallFailure if the message cannot be sent at all
+     */
+    public boolean add(
+            Message message, boolean half, int messageBytes, @Nullable SendListener listener, int heldBytes) {
+        boolean timed =
+                message.deliverAt().isPresent() || message.deliverAfter().isPresent();
+        if (half == timed || message.messageGroup().isPresent()) {
+            return false;
+        }
+        Optional<Long> dueMillis = half ? Optional.of(CompactBatch.HALF) : dueMillis(message);
+        SenderWithTopics kind = half ? halves : delayed;
+        return dueMillis.isPresent()
+                && kind.sender.addDeferred(
+                        topic(kind, message.topic()), message, dueMillis.get(), messageBytes, listener, heldBytes);
+    }
+
+    /** Returns the delivery time, or empty if it has passed or is too far in the future. */
+    private Optional<Long> dueMillis(Message message) {
+        Instant now = link.settings().clock().instant();
+        Instant due = message.deliverAt()
+                .orElseGet(() -> now.plus(message.deliverAfter().orElseThrow()));
+        return due.isAfter(now) && due.isBefore(now.plus(DELAY_MAX))
+                ? Optional.of(Math.max(CompactBatch.HALF + 1, due.toEpochMilli()))
+                : Optional.empty();
+    }
+
+    private TopicSendBacklogs topic(SenderWithTopics kind, String name) {
+        TopicSendBacklogs known = kind.topics.get(name);
+        if (known != null) {
+            return known;
+        }
+        TopicRoute route = link.route(name, maxBlock).join();
+        return kind.topics.computeIfAbsent(name, topic -> kind.sender.topic(route));
+    }
+
+    public void learn(TopicRoute route) {
+        halves.learn(route);
+        delayed.learn(route);
+    }
+
+    /** See {@link AccumulatingBatchSender#flush}. */
+    public CompletableFuture<Void> flush() {
+        return CompletableFuture.allOf(halves.sender.flush(), delayed.sender.flush());
+    }
+
+    public void close() {
+        halves.sender.close();
+        delayed.sender.close();
+    }
+}

@@ -1,0 +1,208 @@
+package io.argosy.client.internal.ordered;
+
+import static io.argosy.client.internal.send.GrpcMessageEncoder.BROKER_CHOOSES;
+
+import io.argosy.client.Message;
+import io.argosy.client.QueueRef;
+import io.argosy.client.internal.RouteQueue;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.MissingQueueErrors;
+import io.argosy.client.internal.send.Partitioner;
+import io.argosy.wire.batch.MessageGroupPartitioner;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the queue and the lane for the ordered and unbatched messages of one topic. A lane is a send pipeline with
+ * one request in flight at a time. Fields that are neither final nor volatile are guarded by the lock of
+ * {@link OrderedSender}.
+ */
+final class TopicLaneSelector {
+
+    /**
+     * The number of parallel send pipelines (lanes) per broker group, each with one request in flight. More would give
+     * smaller requests; fewer would leave the cluster idle.
+     */
+    static final int LANES = 4;
+
+    /** A route, with its writable queues and their broker groups. */
+    private record WritableQueues(TopicRoute route, List<RouteQueue> queues, List<String> groups) {
+
+        static WritableQueues of(TopicRoute route) {
+            List<RouteQueue> writable = route.writable();
+            return new WritableQueues(
+                    route,
+                    writable,
+                    writable.stream().map(RouteQueue::group).distinct().toList());
+        }
+    }
+
+    final String name;
+    private final Predicate<String> isDown;
+    private volatile WritableQueues places;
+
+    /**
+     * The round-robin position for messages that may go to any queue. It advances once per request, so that a request
+     * covers few queues: the cluster stores a request's messages for one queue as one log entry.
+     */
+    private volatile int turn;
+
+    private final Map<String, List<OrderedLane>> lanes = new HashMap<>();
+
+    /** The number of accepted messages that have no outcome yet. */
+    int open;
+
+    /** The time at which the last request was sent. */
+    long lastSentNanos;
+
+    /**
+     * Creates the state of a topic without messages.
+     *
+     * @param firstQueue the initial round-robin position
+     * @param isDown tests whether a broker group is unreachable
+     */
+    TopicLaneSelector(TopicRoute route, int firstQueue, long nowNanos, Predicate<String> isDown) {
+        this.name = route.topic();
+        this.places = WritableQueues.of(route);
+        this.turn = firstQueue;
+        this.lastSentNanos = nowNanos;
+        this.isDown = isDown;
+    }
+
+    void learn(TopicRoute route) {
+        if (!route.equals(places.route)) {
+            places = WritableQueues.of(route);
+        }
+    }
+
+    /**
+     * Chooses the message's queue. Called without the lock, because the message is encoded before its lane is known.
+     */
+    QueueRef place(Message message) {
+        WritableQueues now = places;
+        List<RouteQueue> queues = now.queues;
+        if (queues.isEmpty()) {
+            throw MissingQueueErrors.any(name);
+        }
+        if (message.messageGroup().isPresent()) {
+            return new QueueRef(name, brokerGroupOf(message.messageGroup().get(), now.groups), BROKER_CHOOSES);
+        }
+        OptionalInt wanted = Partitioner.of(message, queues.size());
+        if (wanted.isEmpty()) {
+            return Partitioner.ref(next(now));
+        }
+        if (wanted.getAsInt() >= queues.size()) {
+            throw MissingQueueErrors.at(wanted.getAsInt(), name, queues.size());
+        }
+        return Partitioner.ref(queues.get(wanted.getAsInt()));
+    }
+
+    /** Returns a queue in a reachable broker group, if the given group is unreachable. Called without the lock. */
+    Optional<QueueRef> failoverTarget(String brokerGroup) {
+        WritableQueues now = places;
+        if (now.queues.isEmpty() || !isDown.test(brokerGroup)) {
+            return Optional.empty();
+        }
+        return Optional.of(Partitioner.ref(next(now))).filter(queue -> !isDown.test(queue.group()));
+    }
+
+    /** Returns the next queue round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
+    private RouteQueue next(WritableQueues now) {
+        int first = turn;
+        for (int i = 0; i < now.queues.size() && now.groups.size() > 1; i++) {
+            RouteQueue queue = now.queues.get(Math.floorMod(first + i, now.queues.size()));
+            if (!isDown.test(queue.group())) {
+                return queue;
+            }
+        }
+        return now.queues.get(Math.floorMod(first, now.queues.size()));
+    }
+
+    /**
+     * Chooses a message group's broker group by rendezvous hashing. All producers thus agree, and adding or removing a
+     * broker group moves only the message groups of that broker group.
+     */
+    static String brokerGroupOf(String messageGroup, List<String> brokerGroups) {
+        String best = brokerGroups.get(0);
+        for (String each : brokerGroups) {
+            int order = Long.compareUnsigned(rank(messageGroup, each), rank(messageGroup, best));
+            if (order > 0 || (order == 0 && each.compareTo(best) < 0)) {
+                best = each;
+            }
+        }
+        return best;
+    }
+
+    private static long rank(String messageGroup, String brokerGroup) {
+        long mixed = ((long) messageGroup.hashCode() << 32) ^ (brokerGroup.hashCode() * 0x9E3779B97F4A7C15L);
+        mixed = (mixed ^ (mixed >>> 30)) * 0xBF58476D1CE4E5B9L;
+        mixed = (mixed ^ (mixed >>> 27)) * 0x94D049BB133111EBL;
+        return mixed ^ (mixed >>> 31);
+    }
+
+    /**
+     * Chooses the send pipeline (lane) for a message. Called with the lock held. A message group always uses the same
+     * lane; other messages use the least loaded one. Message groups map to lanes by the same hash as to queues, so a
+     * queue's messages mostly share one lane and form large batches.
+     *
+     * @param groupHash the hash of the message group, or 0 if there is none
+     */
+    OrderedLane lane(int groupHash, String brokerGroup) {
+        List<OrderedLane> all = lanes.computeIfAbsent(brokerGroup, group -> {
+            List<OrderedLane> fresh = new ArrayList<>();
+            for (int i = 0; i < LANES; i++) {
+                fresh.add(new OrderedLane(this, group, i));
+            }
+            return fresh;
+        });
+        if (groupHash != 0) {
+            return all.get(MessageGroupPartitioner.queueOf(groupHash, LANES));
+        }
+        OrderedLane best = all.get(0);
+        for (OrderedLane lane : all) {
+            if (lane.load() < best.load()) {
+                best = lane;
+            }
+        }
+        return best;
+    }
+
+    /**
+     * Returns whether this send pipeline (lane) must wait to preserve message order after a route change. It waits
+     * while the lane with the same index has unfinished messages for a running broker group that has left the route.
+     * Those messages are older, and they move to this lane if that broker group rejects them. Called with the lock
+     * held.
+     */
+    boolean awaitsFormerLane(OrderedLane lane) {
+        List<String> current = places.route.groups();
+        if (lanes.size() == 1 || !current.contains(lane.brokerGroup)) {
+            return false;
+        }
+        for (Map.Entry<String, List<OrderedLane>> other : lanes.entrySet()) {
+            if (other.getValue().get(lane.number).load() > 0
+                    && !current.contains(other.getKey())
+                    && !isDown.test(other.getKey())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the topic's send pipelines (lanes) to all broker groups. Called with the lock held. */
+    Stream<OrderedLane> lanes() {
+        return lanes.values().stream().flatMap(List::stream);
+    }
+
+    /** Records that a request was sent. Called with the lock held. */
+    @SuppressWarnings("NonAtomicVolatileUpdate")
+    void recordSent(long nowNanos) {
+        lastSentNanos = nowNanos;
+        turn++;
+    }
+}

@@ -1,0 +1,90 @@
+package io.argosy.client.internal.queues;
+
+import com.google.protobuf.ByteString;
+import io.argosy.client.QueueRef;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.TopicRoute;
+import java.util.Collection;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
+
+/** Follows the routes of the topics whose queues are all assigned to one pull consumer. */
+public final class AssignedTopicRouteWatcher {
+
+    private final ClusterLink link;
+    private final Function<QueueRef, CompletableFuture<Long>> start;
+    private final ObjLongConsumer<QueueRef> begin;
+    private final Function<QueueRef, OptionalLong> end;
+    private final Consumer<TopicRoute> routes = this::follow;
+    private final Map<String, NewQueueAutoAssigner> topics = new ConcurrentHashMap<>();
+
+    /** The positions of dropped queues, which are kept because their broker group may recover. */
+    private final Map<QueueRef, SavedPosition> stopped = new ConcurrentHashMap<>();
+
+    private record SavedPosition(ByteString groupUuid, long position) {}
+
+    /**
+     * Starts following routes.
+     *
+     * @param start returns the start offset of a new queue
+     * @param begin starts reading a queue at an offset; it must not block
+     * @param end stops reading a queue whose broker group has left the route, and returns its position; it must not
+     *     block
+     */
+    public AssignedTopicRouteWatcher(
+            ClusterLink link,
+            Function<QueueRef, CompletableFuture<Long>> start,
+            ObjLongConsumer<QueueRef> begin,
+            Function<QueueRef, OptionalLong> end) {
+        this.link = link;
+        this.start = start;
+        this.begin = begin;
+        this.end = end;
+        link.onRoute(routes);
+    }
+
+    /** Starts tracking a topic, whose given queues are already being read. */
+    public void add(String topic, Collection<QueueRef> queues) {
+        stopped.keySet().removeIf(queue -> queue.topic().equals(topic));
+        topics.computeIfAbsent(topic, first -> new NewQueueAutoAssigner(this::start, this::begin))
+                .add(queues);
+    }
+
+    /** Resumes a dropped queue at its position, unless its broker group was replaced by a new one of the same name. */
+    private CompletableFuture<Long> start(QueueRef queue) {
+        SavedPosition before = stopped.get(queue);
+        if (before == null) {
+            return start.apply(queue);
+        }
+        return link.uuidNow(queue.group())
+                .thenCompose(uuid -> uuid.equals(before.groupUuid)
+                        ? CompletableFuture.completedFuture(before.position)
+                        : start.apply(queue));
+    }
+
+    private void begin(QueueRef queue, long offset) {
+        stopped.remove(queue);
+        begin.accept(queue, offset);
+    }
+
+    private void end(QueueRef queue) {
+        end.apply(queue)
+                .ifPresent(position -> stopped.put(queue, new SavedPosition(link.uuid(queue.group()), position)));
+    }
+
+    private void follow(TopicRoute route) {
+        NewQueueAutoAssigner topic = topics.get(route.topic());
+        if (topic != null && !topic.follows(route)) {
+            topic.follow(route, link::isDown, this::end);
+        }
+    }
+
+    public void close() {
+        link.removeRouteListener(routes);
+    }
+}

@@ -1,0 +1,99 @@
+package io.argosy.client.internal.queues;
+
+import static java.util.stream.Collectors.toCollection;
+
+import io.argosy.client.QueueRef;
+import io.argosy.client.internal.TopicRoute;
+import io.argosy.client.internal.send.Partitioner;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps all queues of a topic assigned, including those added later, so that no message is skipped. Thread-safe. */
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+public final class NewQueueAutoAssigner {
+
+    private static final Logger log = LoggerFactory.getLogger(NewQueueAutoAssigner.class);
+
+    private final Function<QueueRef, CompletableFuture<Long>> start;
+    private final ObjLongConsumer<QueueRef> begin;
+    private final Set<QueueRef> known = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable TopicRoute followed;
+
+    /**
+     * Creates a tracker that knows no queue yet.
+     *
+     * @param start returns the start offset of a new queue
+     * @param begin starts reading a queue at an offset; it must not block if {@code start} completes on a network
+     *     thread
+     */
+    public NewQueueAutoAssigner(Function<QueueRef, CompletableFuture<Long>> start, ObjLongConsumer<QueueRef> begin) {
+        this.start = start;
+        this.begin = begin;
+    }
+
+    /** Returns whether the route is already applied. Most routes are unchanged, and one may have 50,000 queues. */
+    boolean follows(TopicRoute route) {
+        return route.equals(followed) && known.size() == route.queues().size();
+    }
+
+    /**
+     * Starts reading the route's queues. After that, drops the queues outside the route whose broker group is down.
+     *
+     * @param end stops reading a queue
+     */
+    void follow(TopicRoute route, Predicate<String> isDown, Consumer<QueueRef> end) {
+        followed = route;
+        Set<QueueRef> queues = route.queues().stream().map(Partitioner::ref).collect(toCollection(LinkedHashSet::new));
+        beginNew(queues).thenRun(() -> {
+            for (QueueRef queue : List.copyOf(known)) {
+                if (!queues.contains(queue) && isDown.test(queue.group()) && known.remove(queue)) {
+                    end.accept(queue);
+                }
+            }
+        });
+    }
+
+    /** Records queues that are already being read. */
+    public void add(Collection<QueueRef> queues) {
+        known.addAll(queues);
+    }
+
+    /** Starts reading the new queues. A queue that cannot be read yet is retried on the next call. */
+    public void follow(Collection<QueueRef> queues) {
+        beginNew(queues);
+    }
+
+    /** Starts reading the new queues. The future fails if one of them cannot be read yet. */
+    private CompletableFuture<Void> beginNew(Collection<QueueRef> queues) {
+        List<CompletableFuture<Long>> begun = new ArrayList<>();
+        for (QueueRef queue : queues) {
+            if (known.add(queue)) {
+                begun.add(begin(queue));
+            }
+        }
+        return CompletableFuture.allOf(begun.toArray(CompletableFuture<?>[]::new));
+    }
+
+    private CompletableFuture<Long> begin(QueueRef queue) {
+        return start.apply(queue).whenComplete((offset, failure) -> {
+            if (failure == null) {
+                begin.accept(queue, offset);
+            } else {
+                log.info("new queue cannot be read yet queue={} reason={}", queue, failure.getMessage());
+                known.remove(queue);
+            }
+        });
+    }
+}

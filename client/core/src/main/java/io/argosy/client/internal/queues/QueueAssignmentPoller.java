@@ -1,0 +1,478 @@
+package io.argosy.client.internal.queues;
+
+import io.argosy.client.QueueRef;
+import io.argosy.client.internal.CallFailure;
+import io.argosy.client.internal.ClusterLink;
+import io.argosy.client.internal.RequestHeaderSigner;
+import io.argosy.client.internal.RequestTarget;
+import io.argosy.client.internal.ResponseCallback;
+import io.argosy.client.internal.ServerStreamingCall;
+import io.argosy.client.internal.StatusCodeClassifier;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.ShareQueuesRequest;
+import io.argosy.proto.v1.ShareQueuesResponse;
+import io.argosy.proto.v1.ShareStrategy;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One consumer's queue assignment for one topic in one broker group. It long-polls the leader, which responds when the
+ * assignment changes. Thread-safe; it takes the consumer's lock while holding its own, never the reverse.
+ *
+ * <p>A revoked queue is released by the polling thread, because only that thread knows that the application has
+ * finished the polled messages. The leader is notified after the offset is committed.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+public final class QueueAssignmentPoller {
+
+    private static final Logger log = LoggerFactory.getLogger(QueueAssignmentPoller.class);
+
+    /** How long the leader waits for an assignment change before it responds. */
+    static final Duration WAIT = Duration.ofSeconds(2);
+
+    /**
+     * How long the consumer may keep its queues without a response from the leader, counted from when it sent the last
+     * answered request. The leader reassigns the queues 2 s after this time.
+     */
+    static final Duration LEASE = Duration.ofSeconds(8);
+
+    private static final Duration RESPONSE_TIMEOUT = WAIT.plusSeconds(1);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
+    private static final long SOON_MILLIS = 20;
+    private static final long BUSY_MILLIS = 100;
+    /** The delay between requests while queues are being released, and after a rejection. */
+    private static final long AGAIN_MILLIS = 1_000;
+
+    /** The consumer that reads the assigned queues. */
+    interface AssignmentOwner {
+
+        void begin(QueueRef queue, long offset);
+
+        /** Stops reading the queue. Returns the offset after the last polled message, or empty if it was not read. */
+        OptionalLong end(QueueRef queue);
+
+        /** Signals that {@link #takeRevoked}, {@link #takeAssigned} or {@link #problem} has something to return. */
+        void changed();
+
+        /** Returns whether the application is still polling. */
+        boolean isPolled();
+    }
+
+    /**
+     * A member of a consumer group.
+     *
+     * @param member the member's ID, which is unique within the consumer group
+     * @param group the consumer group
+     * @param sequence the counter that numbers the member's requests, so that the leader ignores late ones
+     */
+    public record Member(String member, String group, ShareStrategy strategy, AtomicLong sequence) {}
+
+    /** The state of a held queue. The package documentation lists the transitions. */
+    private enum State {
+        /** The queue is assigned to this member. */
+        MINE,
+        /** The leader has assigned the queue to another member. */
+        UNWANTED,
+        /** The application is finishing the queue's polled messages. */
+        ENDING,
+        /** Reading has stopped, and the offset is being committed. */
+        ENDED
+    }
+
+    private static final class HeldQueue {
+        private final QueueRef queue;
+        private State state = State.MINE;
+        private boolean read;
+        /** Whether the application has been notified of the assignment. */
+        private boolean notified;
+
+        HeldQueue(QueueRef queue) {
+            this.queue = queue;
+        }
+    }
+
+    private final ClusterLink link;
+    private final RequestHeaderSigner identity;
+    private final Member member;
+    private final String topic;
+    private final String brokerGroup;
+    private final OffsetClient offsets;
+    private final AssignmentOwner reading;
+    private final String what;
+
+    // Guarded by this.
+    private final Map<Integer, HeldQueue> holds = new TreeMap<>();
+    private final Set<QueueRef> lost = new HashSet<>();
+    private CompletableFuture<Void> releasing = CompletableFuture.allOf();
+    private @Nullable ServerStreamingCall<ShareQueuesRequest, ShareQueuesResponse> call;
+    /** The number of the current request or pause. Events with an older number are ignored. */
+    private int turn;
+
+    private volatile long leaseEndNanos;
+    private @Nullable CallFailure problem;
+    private String reported = "";
+    /** Whether the member is leaving, so that it releases all queues and accepts no new ones. */
+    private boolean going;
+
+    private boolean gone;
+
+    QueueAssignmentPoller(
+            ClusterLink link,
+            RequestHeaderSigner identity,
+            Member member,
+            String topic,
+            String brokerGroup,
+            OffsetClient offsets,
+            AssignmentOwner reading) {
+        this.link = link;
+        this.identity = identity;
+        this.member = member;
+        this.topic = topic;
+        this.brokerGroup = brokerGroup;
+        this.offsets = offsets;
+        this.reading = reading;
+        this.what = "sharing topic " + topic + " in broker group " + brokerGroup;
+        this.leaseEndNanos = link.nanoTime() + LEASE.toNanos();
+    }
+
+    /**
+     * Sends the first request, and keeps polling the leader whatever its result.
+     *
+     * @return a future that fails if a server rejected the request; an unreachable server is retried later
+     */
+    synchronized CompletableFuture<Void> begin() {
+        int mine = ++turn;
+        long sentNanos = link.nanoTime();
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        send(buildRequest(Duration.ZERO), offsets.defaultTimeout()).whenComplete((answer, failure) -> {
+            if (failure == null) {
+                answered(mine, sentNanos, answer);
+            } else {
+                log.debug("{} did not begin reason={}", what, failure.getMessage());
+                pollAfter(AGAIN_MILLIS);
+            }
+            if (failure instanceof CallFailure why && !isSilence(why)) {
+                begun.completeExceptionally(why);
+            } else {
+                begun.complete(null);
+            }
+        });
+        return begun;
+    }
+
+    private static boolean isSilence(CallFailure why) {
+        return why.kind() == CallFailure.Kind.NOT_REACHABLE || why.kind() == CallFailure.Kind.UNKNOWN_OUTCOME;
+    }
+
+    private CompletableFuture<ShareQueuesResponse> send(ShareQueuesRequest.Builder request, Duration patience) {
+        return link.request(
+                new RequestTarget.Group(brokerGroup),
+                CallsGrpc.getShareQueuesMethod(),
+                request.build(),
+                identity,
+                what,
+                patience,
+                ShareQueuesResponse::getStatus);
+    }
+
+    // --- Requests to the leader. Called with the lock held, except for the callbacks.
+
+    private ShareQueuesRequest.Builder buildRequest(Duration wait) {
+        return ShareQueuesRequest.newBuilder()
+                .setGroup(member.group)
+                .setTopic(topic)
+                .setMember(member.member)
+                .setStrategy(member.strategy)
+                .addAllHeld(holds.keySet())
+                .setWaitMillis((int) wait.toMillis())
+                .setSequence(member.sequence.incrementAndGet());
+    }
+
+    private synchronized void pollAfter(long millis) {
+        int mine = ++turn;
+        if (!gone) {
+            link.after(millis, () -> pollLeader(mine));
+        }
+    }
+
+    private synchronized void pollLeader(int expected) {
+        if (gone || turn != expected) {
+            return;
+        }
+        if (!reading.isPolled()) {
+            pollAfter(AGAIN_MILLIS);
+            return;
+        }
+        int mine = ++turn;
+        long sentNanos = link.nanoTime();
+        call = ServerStreamingCall.start(
+                        link,
+                        brokerGroup,
+                        CallsGrpc.getShareQueuesMethod(),
+                        buildRequest(WAIT).build(),
+                        identity,
+                        what,
+                        RESPONSE_TIMEOUT,
+                        ResponseCallback.of(
+                                answers -> answered(mine, sentNanos, answers.get(0)), why -> failed(mine, why)))
+                .orElse(null);
+    }
+
+    private synchronized void failed(int asked, CallFailure why) {
+        if (turn == asked) {
+            log.debug("{} got no response reason={}", what, why.getMessage());
+            pollAfter(BUSY_MILLIS);
+        }
+    }
+
+    private synchronized void answered(int asked, long sentNanos, ShareQueuesResponse answer) {
+        if (gone || turn != asked) {
+            return;
+        }
+        Status status = answer.getStatus();
+        if (status.getCode() == Code.OK) {
+            reported = "";
+            keepUntil(sentNanos + LEASE.toNanos());
+            pollAfter(take(Set.copyOf(answer.getQueuesList())));
+        } else if (StatusCodeClassifier.isRetryable(status.getCode())) {
+            log.debug("{} must wait code={} message={}", what, status.getCode(), status.getMessage());
+            pollAfter(BUSY_MILLIS);
+        } else {
+            CallFailure rejection = StatusCodeClassifier.failure(status, what);
+            if (!rejection.getMessage().equals(reported)) {
+                reported = rejection.getMessage();
+                problem = rejection;
+                reading.changed();
+            }
+            pollAfter(AGAIN_MILLIS);
+        }
+    }
+
+    /** Applies the leader's assignment, and returns the delay in milliseconds before the next request. */
+    private long take(Set<Integer> mine) {
+        for (HeldQueue hold : holds.values()) {
+            if (hold.state == State.MINE || hold.state == State.UNWANTED) {
+                hold.state = mine.contains(hold.queue.queueId()) ? State.MINE : State.UNWANTED;
+            }
+        }
+        if (holds.values().stream().anyMatch(hold -> hold.state == State.UNWANTED)) {
+            reading.changed();
+        }
+        boolean more = false;
+        for (int id : mine) {
+            if (!going && !holds.containsKey(id)) {
+                HeldQueue hold = new HeldQueue(new QueueRef(topic, brokerGroup, id));
+                holds.put(id, hold);
+                lookUp(hold);
+                more = true;
+            }
+        }
+        boolean leaving = going || holds.values().stream().anyMatch(hold -> hold.state != State.MINE);
+        return leaving ? AGAIN_MILLIS : more ? 0 : SOON_MILLIS;
+    }
+
+    private void keepUntil(long nanos) {
+        leaseEndNanos = nanos;
+        link.afterNanos(Math.max(0, nanos - link.nanoTime()), this::checkLease);
+    }
+
+    // --- Assigned queues.
+
+    private void lookUp(HeldQueue hold) {
+        offsets.next(hold.queue).whenComplete((offset, failure) -> found(hold, offset, failure));
+    }
+
+    private synchronized void found(HeldQueue hold, @Nullable Long offset, @Nullable Throwable failure) {
+        if (!isHeld(hold) || hold.state == State.ENDING || hold.state == State.ENDED) {
+            return;
+        }
+        if (offset == null) {
+            log.warn("cannot determine the start offset queue={} reason={}", hold.queue, String.valueOf(failure));
+            link.after(AGAIN_MILLIS, () -> lookUpAgain(hold));
+            return;
+        }
+        hold.read = true;
+        // Signal first, so that the application is notified of the queue before it can poll a message from it.
+        reading.changed();
+        reading.begin(hold.queue, offset);
+    }
+
+    private synchronized void lookUpAgain(HeldQueue hold) {
+        if (isHeld(hold)) {
+            lookUp(hold);
+        }
+    }
+
+    private boolean isHeld(HeldQueue hold) {
+        return hold.equals(holds.get(hold.queue.queueId()));
+    }
+
+    /** Returns the queues that were newly assigned since the last call. */
+    synchronized Set<QueueRef> takeAssigned() {
+        Set<QueueRef> arrived = new HashSet<>();
+        for (HeldQueue hold : holds.values()) {
+            if (hold.read && !hold.notified && hold.state == State.MINE) {
+                hold.notified = true;
+                arrived.add(hold.queue);
+            }
+        }
+        return arrived;
+    }
+
+    // --- Revoked queues.
+
+    /** Starts leaving the group, which revokes all queues. Call {@link #takeRevoked} and {@link #leave} next. */
+    synchronized void startLeaving() {
+        going = true;
+    }
+
+    /**
+     * Returns the queues that are being revoked, including any that the consumer has already lost. Call
+     * {@link #releaseRevoked} once the application has processed their polled messages.
+     */
+    synchronized Set<QueueRef> takeRevoked() {
+        Set<QueueRef> leaving = new HashSet<>(lost);
+        lost.clear();
+        for (HeldQueue hold : holds.values()) {
+            if (hold.state == State.UNWANTED || (going && hold.state == State.MINE)) {
+                hold.state = State.ENDING;
+                if (hold.notified) {
+                    leaving.add(hold.queue);
+                }
+            }
+        }
+        return leaving;
+    }
+
+    /**
+     * Stops reading the revoked queues, commits their offsets, and then notifies the leader.
+     *
+     * @param finished whether the messages polled from these queues count as processed
+     */
+    synchronized CompletableFuture<Void> releaseRevoked(boolean finished) {
+        List<HeldQueue> ended = holds.values().stream()
+                .filter(hold -> hold.state == State.ENDING)
+                .toList();
+        if (ended.isEmpty()) {
+            return releasing;
+        }
+        List<CompletableFuture<?>> commits = new ArrayList<>();
+        for (HeldQueue hold : ended) {
+            hold.state = State.ENDED;
+            OptionalLong position = reading.end(hold.queue);
+            if (finished && position.isPresent()) {
+                commits.add(commit(hold.queue, position.getAsLong()));
+            }
+        }
+        CompletableFuture<Void> committed = CompletableFuture.allOf(commits.toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> release(ended));
+        releasing = CompletableFuture.allOf(releasing, committed);
+        return releasing;
+    }
+
+    /**
+     * Commits an offset. Retries stop when this consumer's lease on the queue expires, because another consumer may
+     * then have committed a later offset.
+     */
+    private CompletableFuture<?> commit(QueueRef queue, long offset) {
+        Duration left = Duration.ofNanos(Math.max(1, leaseEndNanos - link.nanoTime()));
+        return offsets.commit(queue, offset, left).handle((done, failure) -> {
+            if (failure != null) {
+                log.warn(
+                        "offset not committed: the next consumer will receive duplicates queue={} offset={} reason={}",
+                        queue,
+                        offset,
+                        failure.getMessage());
+            }
+            return failure == null;
+        });
+    }
+
+    private synchronized void release(List<HeldQueue> ended) {
+        ended.stream().filter(this::isHeld).forEach(hold -> holds.remove(hold.queue.queueId()));
+        if (!going) {
+            pollNow();
+        }
+    }
+
+    /** Replaces the request in flight with a new one, because the leader acts on the latest request. */
+    private void pollNow() {
+        if (call != null) {
+            call.cancel();
+            call = null;
+        }
+        pollAfter(0);
+    }
+
+    /** Releases the remaining queues and leaves the group, so that they are reassigned immediately. Never fails. */
+    CompletableFuture<Boolean> leave(boolean finished) {
+        startLeaving();
+        Set<QueueRef> unused = takeRevoked();
+        return releaseRevoked(finished).thenCompose(done -> sendLeave()).handle((answer, failure) -> {
+            if (failure != null) {
+                log.debug("{}: leaving the group failed reason={}", what, failure.getMessage());
+            }
+            return failure == null;
+        });
+    }
+
+    private synchronized CompletableFuture<ShareQueuesResponse> sendLeave() {
+        gone = true;
+        turn++;
+        if (call != null) {
+            call.cancel();
+            call = null;
+        }
+        return send(buildRequest(Duration.ZERO).setLeaving(true), LEAVE_TIMEOUT);
+    }
+
+    /** Drops all queues if the lease has expired, because the leader is about to assign them to other members. */
+    void checkLease() {
+        if (link.nanoTime() - leaseEndNanos >= 0) {
+            expireLease();
+        }
+    }
+
+    private synchronized void expireLease() {
+        if (gone || holds.isEmpty() || link.nanoTime() - leaseEndNanos < 0) {
+            return;
+        }
+        log.warn(
+                "{}: queues are released, because {} queues={}",
+                what,
+                reading.isPolled()
+                        ? "no leader has responded for " + LEASE.toSeconds() + " s"
+                        : "the application has not polled for too long",
+                holds.keySet());
+        for (HeldQueue hold : holds.values()) {
+            OptionalLong unused = reading.end(hold.queue);
+            if (hold.notified && (hold.state == State.MINE || hold.state == State.UNWANTED)) {
+                lost.add(hold.queue);
+            }
+        }
+        holds.clear();
+        reading.changed();
+        pollNow();
+    }
+
+    /** Returns and clears the latest rejection. Each distinct reason is reported once. */
+    synchronized Optional<CallFailure> problem() {
+        Optional<CallFailure> found = Optional.ofNullable(problem);
+        problem = null;
+        return found;
+    }
+}

@@ -1,0 +1,28 @@
+package io.argosy.client.internal.send;
+
+import io.argosy.client.ArgosyException;
+import io.argosy.client.QueueRef;
+import io.argosy.client.SendReceipt;
+import io.argosy.client.internal.CallFailure;
+
+/** The producer as its senders see it: it owns the send buffer, and creates receipts and exceptions. Thread-safe. */
+public interface SenderToProducerCallbacks {
+
+    /** Releases the buffer space of completed messages. */
+    void release(long sizeBytes);
+
+    /**
+     * Creates the receipt of a stored message.
+     *
+     * @param queueOffset the offset, or -1 if the message has none or it is unknown
+     * @param recallHandle the recall handle, or empty if the message is not delayed
+     * @param transactionId the transaction ID, or empty if the message is not transactional
+     */
+    SendReceipt receipt(MessageId id, QueueRef queue, long queueOffset, String recallHandle, String transactionId);
+
+    /** Creates the receipt of a delayed or transactional message that was stored in a compact batch. */
+    SendReceipt receipt(MessageId id, QueueRef queue, PendingMessageTicket ticket);
+
+    /** Converts a failure to the exception that the application sees. */
+    ArgosyException exception(CallFailure failure);
+}

@@ -1,0 +1,73 @@
+package io.argosy.client.internal.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.proto.v1.DeadLetter;
+import io.argosy.proto.v1.ListDeadLettersResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class RedriveOrderIteratorTest {
+
+    /** Two queues; each look finds two letters, and one more comes to the first queue meanwhile. */
+    private static final class Letters implements RedriveOrderIterator.PageFetcher {
+        private final List<Long> ends = new ArrayList<>(List.of(5L, 3L));
+
+        @Override
+        public ListDeadLettersResponse page(int queueId, long from) {
+            long next = Math.min(ends.get(queueId), from + 2);
+            ListDeadLettersResponse page = ListDeadLettersResponse.newBuilder()
+                    .addAllLetters(LongStream.range(from, next)
+                            .mapToObj(offset -> DeadLetter.newBuilder()
+                                    .setQueueId(queueId)
+                                    .setOffset(offset)
+                                    .setOriginTopic("orders")
+                                    .setOriginQueue(queueId)
+                                    .setOriginOffset(100 - offset)
+                                    .build())
+                            .toList())
+                    .setNextOffset(next)
+                    .addAllEndOffsets(ends)
+                    .build();
+            ends.set(0, ends.get(0) + 1);
+            return page;
+        }
+    }
+
+    @Test
+    void thoseThatWereThereAtTheBeginningGoInTheOrderOfTheirOrigin() {
+        RedriveOrderIterator left = new RedriveOrderIterator(new Letters(), 100);
+
+        assertThat(left.isUnknown()).isFalse();
+        assertThat(left.next())
+                .extracting(DeadLetter::getOriginQueue, DeadLetter::getOriginOffset)
+                .containsExactly(
+                        org.assertj.core.groups.Tuple.tuple(0, 96L),
+                        org.assertj.core.groups.Tuple.tuple(0, 97L),
+                        org.assertj.core.groups.Tuple.tuple(0, 98L),
+                        org.assertj.core.groups.Tuple.tuple(0, 99L),
+                        org.assertj.core.groups.Tuple.tuple(0, 100L),
+                        org.assertj.core.groups.Tuple.tuple(1, 98L),
+                        org.assertj.core.groups.Tuple.tuple(1, 99L),
+                        org.assertj.core.groups.Tuple.tuple(1, 100L));
+        assertThat(left.next()).isEmpty();
+    }
+
+    @Test
+    void moreThanCanBePutInOrderAtOnceFollow() {
+        RedriveOrderIterator left = new RedriveOrderIterator(new Letters(), 4);
+
+        assertThat(left.next()).hasSize(4);
+        assertThat(left.next()).hasSize(4);
+        assertThat(left.next()).isEmpty();
+    }
+
+    @Test
+    void aGroupWithoutATopicOfLettersMayBeMistyped() {
+        assertThat(new RedriveOrderIterator((queueId, from) -> ListDeadLettersResponse.getDefaultInstance(), 4)
+                        .isUnknown())
+                .isTrue();
+    }
+}

@@ -1,0 +1,66 @@
+package io.argosy.client.internal.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.ConfigureGroupRequest.Delays;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicPermission;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class SettingsRequestBuilderTest {
+
+    private static final long BEHIND_MILLIS = 10;
+
+    @Test
+    void aPlaceThatMissedAChangeOfATopicGetsItWithTheNextOneWhateverTheClockSays() {
+        TopicInfo old = TopicInfo.newBuilder()
+                .setRetentionMillis(1)
+                .setChangedMillis(100)
+                .build();
+        TopicInfo newest = TopicInfo.newBuilder()
+                .setRetentionMillis(2)
+                .setChangedMillis(200)
+                .build();
+        AlterTopicRequest change = AlterTopicRequest.newBuilder()
+                .setPermission(TopicPermission.TOPIC_PERMISSION_READ)
+                .build();
+
+        assertThat(SettingsRequestBuilder.ofTopic(change, old, List.of(old, newest), BEHIND_MILLIS)
+                        .build())
+                .isEqualTo(change.toBuilder()
+                        .setRetentionMillis(2)
+                        .setChangedMillis(201)
+                        .build());
+        assertThat(SettingsRequestBuilder.ofTopic(change, newest, List.of(old, newest), BEHIND_MILLIS)
+                        .build())
+                .isEqualTo(change.toBuilder().setChangedMillis(201).build());
+    }
+
+    @Test
+    void aConsumerGroupIsCreatedWithTheNewestSettingsButForThoseThatChange() {
+        ConfigureGroupRequest newest = ConfigureGroupRequest.newBuilder()
+                .setAttempts(5)
+                .setDelays(Delays.newBuilder().addMillis(1))
+                .setPausedUntilMillis(999)
+                .setPauseReason("moving")
+                .setChangedMillis(200)
+                .build();
+        ConfigureGroupRequest change = ConfigureGroupRequest.newBuilder()
+                .setDelays(Delays.newBuilder().addMillis(2))
+                .setPauseMillis(0)
+                .build();
+
+        assertThat(SettingsRequestBuilder.ofGroup(change, Optional.empty(), List.of(newest), BEHIND_MILLIS))
+                .isEqualTo(change.toBuilder()
+                        .setCreate(true)
+                        .setAttempts(5)
+                        .setChangedMillis(201)
+                        .build());
+        assertThat(SettingsRequestBuilder.ofGroup(change, Optional.of(newest), List.of(newest), 300))
+                .isEqualTo(change.toBuilder().setChangedMillis(300).build());
+    }
+}

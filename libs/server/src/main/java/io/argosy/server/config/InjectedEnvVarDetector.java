@@ -1,0 +1,26 @@
+package io.argosy.server.config;
+
+import java.util.regex.Pattern;
+
+/**
+ * Recognizes the service discovery variables that Kubernetes and Docker links inject, so that they are not mistaken for
+ * settings. For example, a service named {@code argosy-client} produces {@code ARGOSY_CLIENT_PORT=tcp://10.0.0.7:10911}
+ * and six more.
+ */
+final class InjectedEnvVarDetector {
+
+    private static final Pattern NAME =
+            Pattern.compile(".*_SERVICE_(HOST|PORT(_.*)?)|.*_PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?");
+    private static final Pattern ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
+
+    private InjectedEnvVarDetector() {}
+
+    /**
+     * Returns whether a variable is for service discovery. A {@code _PORT} variable can have the name of a real key, so
+     * it is recognized by its URL value.
+     */
+    static boolean matches(String name, String value) {
+        return NAME.matcher(name).matches()
+                || (name.endsWith("_PORT") && ADDRESS.matcher(value).matches());
+    }
+}

@@ -1,0 +1,271 @@
+package io.argosy.server.ops;
+
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * All metrics, each with its description and its dashboard query. {@code docs/reference/metrics.md} is generated from
+ * this list, and tests compare the list with the metrics that servers export.
+ */
+public final class MetricCatalog {
+
+    private static final List<Metric> ALL = List.of(
+            gauge("argosy_up", "Always 1 while the process responds"),
+            gauge(
+                    "argosy_build_info",
+                    "Always 1; the labels identify the running software",
+                    "component",
+                    "version",
+                    "java"),
+            gauge("argosy_client_connections", "Open client connections"),
+            gauge(
+                    "argosy_client_connections_max",
+                    "Current limit on client connections. A tenth of the file descriptors is reserved for"
+                            + " the log and replication"),
+            gauge(
+                    "argosy_client_certificate_seconds",
+                    "Time until the certificate of the client port expires; negative once it has expired"),
+            gauge(
+                    "argosy_client_certificate_renew_seconds",
+                    "Time until that certificate is due for renewal; negative once it is overdue. Renewal is"
+                            + " due 14 days before expiry, or a fifth of the validity period before expiry if that is"
+                            + " shorter"),
+            gauge("argosy_client_request_bytes", "Memory used by client requests that are in flight"),
+            gauge(
+                    "argosy_client_request_bytes_max",
+                    "Memory limit for client requests in flight: an eighth of the heap"),
+            gauge("argosy_client_answer_bytes", "Memory used by responses that clients have not read yet"),
+            gauge("argosy_client_answer_bytes_max", "Memory limit for unread responses: an eighth of the heap"),
+            gauge(
+                    "argosy_working_memory_bytes",
+                    "Estimated heap used to track in-flight messages and backlogs. The uses are"
+                            + " held_messages, failure_texts, acknowledged_messages, message_groups,"
+                            + " filtered_messages, subscriptions and producer_questions (transaction status checks)",
+                    "use"),
+            gauge(
+                    "argosy_working_memory_bytes_max",
+                    "Limit for all uses of working memory together: a quarter of the heap. A single use can"
+                            + " take half of this limit, and failure_texts an eighth"),
+            gauge("process_files_open_files", "Open file descriptors"),
+            gauge("process_files_max_files", "File descriptor limit"),
+            gauge("argosy_namesrv_groups", "Broker groups that have a route (name server only)"),
+            gauge(
+                    "argosy_namesrv_refused",
+                    "Replicas whose registration is rejected because another broker group or process uses"
+                            + " their name (name server only). Investigate any value above 0"),
+            gauge(
+                    "argosy_registration_accepted",
+                    "1 while the name server includes this replica in its routes",
+                    "name_server"),
+            gauge(
+                    "argosy_registration_secret_refused",
+                    "1 while the name server rejects the cluster secret of this replica",
+                    "name_server"),
+            gauge(
+                    "argosy_cluster_secrets",
+                    "Number of cluster secrets that the server accepts; 2 during a secret rotation"),
+            counter(
+                    "argosy_raft_copies_total",
+                    "Processes that this replica rejected because they run on a copy of a peer's data" + " directory"),
+            gauge("argosy_raft_role", "1 for the replica's current Raft role", "role"),
+            gauge("argosy_raft_leader", "1 if this replica is the leader"),
+            gauge("argosy_raft_leader_known", "1 if this replica knows the current leader"),
+            counter("argosy_raft_leader_changes_total", "Leader changes that this replica has seen"),
+            gauge("argosy_raft_term", "Current Raft term"),
+            gauge("argosy_raft_first_index", "Index of the first entry in the log"),
+            gauge("argosy_raft_last_index", "Index of the last entry in the log"),
+            gauge("argosy_raft_commit_index", "Index of the last committed entry"),
+            gauge("argosy_raft_applied_index", "Index of the last entry applied to the state store"),
+            histogram(
+                    "argosy_raft_commit_latency_seconds", "Time from proposing an entry to applying it (leader only)"),
+            gauge(
+                    "argosy_raft_follower_lag_entries",
+                    "Entries that the follower has not replicated yet (leader only)",
+                    "peer"),
+            gauge(
+                    "argosy_raft_follower_lag_seconds",
+                    "Replication lag of the follower in time (leader only). Investigate values above 10",
+                    "peer"),
+            gauge("argosy_raft_peer_reachable", "1 if the follower responds (leader only)", "peer"),
+            gauge(
+                    "argosy_clock_ahead_seconds",
+                    "How far this machine's clock is ahead of the majority of replicas, or of the only other"
+                            + " replica that responds; negative if it is behind"),
+            gauge("argosy_log_bytes", "Size of the log on disk"),
+            histogram(
+                    "argosy_log_fsync_seconds",
+                    "Duration of one fsync of the log, or of the file with the Raft term and vote"),
+            gauge("argosy_log_disk_slow", "1 while a write or fsync takes longer than an election timeout"),
+            gauge(
+                    "argosy_log_disk_full",
+                    "1 while new entries are rejected because the disk is full or the log has reached its"
+                            + " size limit"),
+            gauge("argosy_log_damaged_ranges", "Ranges of log entries that fail their checksum. They are never served"),
+            gauge("argosy_scrub_running", "1 while a scrub (a checksum verification of all files) is running"),
+            gauge("argosy_scrub_progress_ratio", "Fraction of the data that the running scrub has verified"),
+            counter("argosy_scrub_finished_total", "Completed scrubs"),
+            counter("argosy_scrub_damaged_total", "Corrupt locations found"),
+            counter("argosy_scrub_repaired_total", "Corrupt locations repaired"),
+            gauge(
+                    "argosy_scrub_open",
+                    "Corrupt locations not repaired yet. If this stays above 0 for minutes, run 'argosy raft"
+                            + " scrub'"),
+            gauge("argosy_disk_free_ratio", "Free fraction of the file system that holds the data directory"),
+            counter("argosy_publish_total", "Messages stored by this replica"),
+            counter("argosy_publish_bytes_total", "Bytes of the log entries of stored messages"),
+            gauge("argosy_produce_bytes", "Bytes of batches from Argosy Java producers that are not acknowledged yet"),
+            counter("argosy_fetch_bytes_total", "Bytes sent on Fetch streams, which Argosy pull consumers use"),
+            counter("argosy_fetch_disk_bytes_total", "Bytes sent on Fetch streams that had to be read from disk"),
+            gauge("argosy_fetch_streams", "Open Fetch streams"),
+            gauge("argosy_fetch_waiting_bytes", "Bytes of Fetch responses that are waiting for slow clients"),
+            gauge("argosy_feature_level", "Feature level of the broker group; the same on all its replicas"),
+            counter("argosy_deliver_total", "Messages delivered to consumers (leader only)"),
+            histogram(
+                    "argosy_call_latency_seconds",
+                    "Time from the arrival of a request to the end of its response, including long polling"
+                            + " (leader only). The method Produce measures batches from Argosy Java producers",
+                    "method"),
+            counter(
+                    "argosy_refused_total",
+                    "Requests that did not succeed (leader only). The series for TOO_MANY_REQUESTS,"
+                            + " HA_NOT_AVAILABLE and INTERNAL_ERROR start at 0; other reasons appear when they first"
+                            + " occur",
+                    "method",
+                    "reason"),
+            counter("argosy_user_slowed_total", "Requests and batches that were throttled by a quota", "user", "quota"),
+            counter("argosy_user_refused_total", "Requests and batches that were rejected by a quota", "user", "quota"),
+            gauge(
+                    "argosy_group_lag_messages",
+                    "Messages that the consumer group has not acknowledged",
+                    "group",
+                    "topic"),
+            gauge(
+                    "argosy_group_lag_seconds",
+                    "Age of the oldest message that the consumer group has not acknowledged",
+                    "group",
+                    "topic"),
+            gauge(
+                    "argosy_group_inflight",
+                    "Messages delivered to the consumer group and not acknowledged yet",
+                    "group",
+                    "topic"),
+            gauge(
+                    "argosy_group_all_fail",
+                    "1 while the consumer group is backing off because all its messages of the topic fail"
+                            + " (leader only)",
+                    "group",
+                    "topic"),
+            gauge("argosy_group_paused", "1 while the consumer group is paused", "group"),
+            gauge(
+                    "argosy_group_filter_refused",
+                    "1 while a consumer of the group receives nothing from a topic because its filter was"
+                            + " rejected",
+                    "group"),
+            counter(
+                    "argosy_group_dead_letters_total",
+                    "Messages moved to the dead-letter queue of the consumer group",
+                    "group"),
+            gauge(
+                    "argosy_group_omitted",
+                    "Consumer groups that have no metrics because there are more than 10,000 pairs of"
+                            + " consumer group and topic"),
+            counter(
+                    "argosy_group_deleted_unread_total",
+                    "Messages deleted before the consumer group read them, because their retention period"
+                            + " ended or the log was full. Gaps that the consumer group has already passed are counted"
+                            + " from the start of the process. Investigate any increase",
+                    "group",
+                    "topic"),
+            gauge(
+                    "argosy_waiting_messages",
+                    "Delayed messages that are not due yet, plus messages of open transactions"),
+            gauge(
+                    "argosy_waiting_bytes",
+                    "Total size of pending messages: delayed messages that are not yet due, and messages in open transactions"),
+            gauge(
+                    "argosy_waiting_overdue_seconds",
+                    "How long the most overdue delayed message has been waiting past its delivery time"
+                            + " (leader only)"),
+            gauge(
+                    "argosy_transactions_parked",
+                    "Parked transactions: those still open 456 seconds after their message was stored,"
+                            + " counted up to 10,000 (leader only)"),
+            gauge(
+                    "argosy_topics_full",
+                    "Topics that reject new messages because they retain unread messages for a consumer"
+                            + " group (leader only)"));
+
+    /** The Prometheus metric type. */
+    public enum Kind {
+        GAUGE,
+        COUNTER,
+        HISTOGRAM
+    }
+
+    /** @param meaning the description, as plain text */
+    public record Metric(String name, Kind kind, List<String> labels, String meaning) {
+
+        public Metric {
+            labels = List.copyOf(labels);
+        }
+
+        /**
+         * Returns whether this is a consumer group metric. Every replica exports those, so queries use only the
+         * leader's value.
+         */
+        public boolean isOfGroups() {
+            return labels.contains("group");
+        }
+
+        /**
+         * Returns the PromQL query for dashboards: the rate of a counter, the 99th percentile of a histogram, or the
+         * value of a gauge.
+         *
+         * @param matchers the label matchers, such as {@code job="argosy"}
+         * @param window the rate window, such as {@code 5m}
+         */
+        public String query(String matchers, String window) {
+            String series = "{" + matchers + (isOfGroups() ? ",group!~\"%REDRIVE%.*\"" : "") + "}";
+            String value = switch (kind) {
+                case GAUGE -> name + series;
+                case COUNTER -> "rate(" + name + series + "[" + window + "])";
+                case HISTOGRAM ->
+                    "histogram_quantile(0.99, sum by (le, instance"
+                            + labels.stream().map(label -> ", " + label).collect(Collectors.joining()) + ") (rate("
+                            + name + "_bucket" + series + "[" + window + "])))";
+            };
+            return isOfGroups()
+                    ? "max without (instance) (" + value + " and on (job, instance) argosy_raft_leader == 1)"
+                    : value;
+        }
+
+        /** Returns the Grafana unit: bytes, Bps, s, percentunit, ops or short. */
+        public String unit() {
+            if (kind == Kind.COUNTER) {
+                return name.endsWith("_bytes_total") ? "Bps" : "ops";
+            }
+            if (name.contains("_bytes")) {
+                return "bytes";
+            }
+            return name.endsWith("_seconds") ? "s" : name.endsWith("_ratio") ? "percentunit" : "short";
+        }
+    }
+
+    private MetricCatalog() {}
+
+    public static List<Metric> all() {
+        return ALL;
+    }
+
+    private static Metric gauge(String name, String meaning, String... labels) {
+        return new Metric(name, Kind.GAUGE, List.of(labels), meaning);
+    }
+
+    private static Metric counter(String name, String meaning, String... labels) {
+        return new Metric(name, Kind.COUNTER, List.of(labels), meaning);
+    }
+
+    private static Metric histogram(String name, String meaning, String... labels) {
+        return new Metric(name, Kind.HISTOGRAM, List.of(labels), meaning);
+    }
+}

@@ -1,0 +1,35 @@
+package io.argosy.server.session;
+
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Metadata;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Detects clients that send an access key while access control is off, so that the server warns once per client.
+ * Thread-safe.
+ */
+final class IgnoredAccessKeyDetector {
+
+    /** The number of reported clients to remember. A client that has been evicted is reported again. */
+    private static final int CLIENTS_MAX = 10_000;
+
+    /** Matches a nonempty access key. The Python client sends a signature even when it has no key. */
+    private static final Pattern WITH_KEY = Pattern.compile("Credential=[^,/\\s]");
+
+    private final Set<String> named = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
+            return size() > CLIENTS_MAX;
+        }
+    }));
+
+    /** Returns whether the client sends an access key and has not been reported yet. */
+    boolean shouldWarn(String clientId, Metadata headers) {
+        String signed = headers.get(ClientHeaders.AUTHORIZATION);
+        return signed != null && WITH_KEY.matcher(signed).find() && named.add(clientId);
+    }
+}

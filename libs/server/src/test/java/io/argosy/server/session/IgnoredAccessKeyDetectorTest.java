@@ -1,0 +1,32 @@
+package io.argosy.server.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Metadata;
+import org.junit.jupiter.api.Test;
+
+final class IgnoredAccessKeyDetectorTest {
+
+    private final IgnoredAccessKeyDetector keys = new IgnoredAccessKeyDetector();
+
+    private static Metadata signed(String key) {
+        Metadata headers = new Metadata();
+        headers.put(
+                Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+                "MQv2-HMAC-SHA1 Credential=" + key + ", SignedHeaders=x-mq-date-time, Signature=1f");
+        return headers;
+    }
+
+    @Test
+    void clientThatSendsAKeyIsNamedOnce() {
+        assertThat(keys.shouldWarn("billing", signed("key"))).isTrue();
+        assertThat(keys.shouldWarn("billing", signed("key"))).isFalse();
+        assertThat(keys.shouldWarn("orders", signed("key"))).isTrue();
+    }
+
+    @Test
+    void clientWithoutAKeyIsNot() {
+        assertThat(keys.shouldWarn("java", new Metadata())).isFalse();
+        assertThat(keys.shouldWarn("python", signed(""))).isFalse();
+    }
+}

@@ -1,0 +1,55 @@
+package io.argosy.wire.batch;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.zip.CRC32C;
+
+/**
+ * Encodes recall handles, with which a producer cancels a delayed message. The broker creates the handle of a single
+ * message, and the client creates the handles of batched messages on demand.
+ *
+ * <p>A handle is the URL-safe Base64 of these fields, with sizes in bytes: version (1), topic ID (4), due time (8),
+ * ticket (8; the number by which the broker identifies the delayed message), length of the broker group name (1), that
+ * name, the message ID and a checksum (4).
+ */
+public final class RecallHandleCodec {
+
+    public static final byte VERSION = 1;
+
+    private static final int TICKET_POSITION = 13;
+
+    private RecallHandleCodec() {}
+
+    /**
+     * Extracts the ticket, the number by which the broker identifies a delayed message, from a recall handle that a
+     * broker created.
+     */
+    public static long ticket(String text) {
+        return ByteBuffer.wrap(Base64.getUrlDecoder().decode(text)).getLong(TICKET_POSITION);
+    }
+
+    public static String text(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
+        byte[] group = brokerGroup.getBytes(UTF_8);
+        byte[] id = messageId.getBytes(UTF_8);
+        ByteBuffer bytes = ByteBuffer.allocate(22 + group.length + id.length + 4);
+        bytes.put(VERSION)
+                .putInt(topicId)
+                .putLong(dueMillis)
+                .putLong(ticket)
+                .put((byte) group.length)
+                .put(group)
+                .put(id);
+        return Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(bytes.putInt(checksum(bytes.array())).array());
+    }
+
+    /** Returns the CRC-32C of all but the last four bytes. */
+    public static int checksum(byte[] bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, bytes.length - 4);
+        return (int) crc.getValue();
+    }
+}

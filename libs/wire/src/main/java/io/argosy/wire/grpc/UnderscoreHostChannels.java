@@ -1,0 +1,167 @@
+package io.argosy.wire.grpc;
+
+import io.grpc.EquivalentAddressGroup;
+import io.grpc.NameResolver;
+import io.grpc.NameResolverProvider;
+import io.grpc.NameResolverRegistry;
+import io.grpc.Status;
+import io.grpc.StatusOr;
+import io.grpc.SynchronizationContext;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates gRPC channels to host names, including names with an underscore. Container tools generate names such as
+ * {@code my_project_broker_1}, which the operating system resolves but gRPC rejects as invalid. This class resolves
+ * such names itself.
+ */
+public final class UnderscoreHostChannels {
+
+    private static final String SCHEME = "argosy-host";
+
+    static {
+        NameResolverRegistry.getDefaultRegistry().register(new ResolverProvider(SCHEME, InetAddress::getAllByName));
+    }
+
+    private UnderscoreHostChannels() {}
+
+    /** @param host a host name or IP address; a name is resolved again after a lost connection */
+    public static NettyChannelBuilder to(String host, int port) {
+        return host.indexOf('_') < 0 ? NettyChannelBuilder.forAddress(host, port) : to(SCHEME, host, port);
+    }
+
+    static NettyChannelBuilder to(String scheme, String host, int port) {
+        return NettyChannelBuilder.forTarget(scheme + ":///" + host + ":" + port);
+    }
+
+    /** Resolves a host name to its addresses, and may block. */
+    interface Lookup {
+        InetAddress[] find(String host) throws UnknownHostException;
+    }
+
+    /** Provides name resolvers for targets such as {@code scheme:///my_host:8081}. */
+    static final class ResolverProvider extends NameResolverProvider {
+
+        private final String scheme;
+        private final Lookup lookup;
+
+        ResolverProvider(String scheme, Lookup lookup) {
+            this.scheme = scheme;
+            this.lookup = lookup;
+        }
+
+        @Override
+        protected boolean isAvailable() {
+            return true;
+        }
+
+        /** Returns the lowest priority, so that this provider resolves only targets that name its scheme. */
+        @Override
+        protected int priority() {
+            return 0;
+        }
+
+        @Override
+        public String getDefaultScheme() {
+            return scheme;
+        }
+
+        @Override
+        public @Nullable NameResolver newNameResolver(URI target, NameResolver.Args args) {
+            if (!scheme.equals(target.getScheme())) {
+                return null;
+            }
+            String address = target.getPath().substring(1);
+            int colon = address.lastIndexOf(':');
+            return new Resolver(
+                    address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)), lookup, args);
+        }
+    }
+
+    /** Resolves one host name. Everything except the blocking lookup runs in the channel's synchronization context. */
+    private static final class Resolver extends NameResolver {
+
+        private static final long RETRY_SECONDS = 1;
+
+        private final String host;
+        private final int port;
+        private final Lookup lookup;
+        private final Args args;
+        private final SynchronizationContext context;
+        private @Nullable Listener2 listener;
+        private boolean resolving;
+        private boolean closed;
+
+        Resolver(String host, int port, Lookup lookup, Args args) {
+            this.host = host;
+            this.port = port;
+            this.lookup = lookup;
+            this.args = args;
+            this.context = args.getSynchronizationContext();
+        }
+
+        /** Omits the port, which gRPC would treat as part of a host name that has an underscore. */
+        @Override
+        public String getServiceAuthority() {
+            return host;
+        }
+
+        @Override
+        public void start(Listener2 channel) {
+            listener = channel;
+            resolve();
+        }
+
+        @Override
+        public void refresh() {
+            resolve();
+        }
+
+        @Override
+        public void shutdown() {
+            closed = true;
+        }
+
+        private void resolve() {
+            if (!resolving && !closed) {
+                resolving = true;
+                args.getOffloadExecutor().execute(() -> {
+                    StatusOr<List<EquivalentAddressGroup>> found = find();
+                    context.execute(() -> found(found));
+                });
+            }
+        }
+
+        private StatusOr<List<EquivalentAddressGroup>> find() {
+            try {
+                return StatusOr.fromValue(Stream.of(lookup.find(host))
+                        .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port)))
+                        .toList());
+            } catch (UnknownHostException e) {
+                return StatusOr.fromStatus(Status.UNAVAILABLE
+                        .withDescription("Unable to resolve host " + host)
+                        .withCause(e));
+            }
+        }
+
+        private void found(StatusOr<List<EquivalentAddressGroup>> addresses) {
+            resolving = false;
+            if (closed || listener == null) {
+                return;
+            }
+            Status taken = listener.onResult2(
+                    ResolutionResult.newBuilder().setAddressesOrError(addresses).build());
+            if (!addresses.hasValue() || !taken.isOk()) {
+                var unused = context.schedule(
+                        this::resolve, RETRY_SECONDS, TimeUnit.SECONDS, args.getScheduledExecutorService());
+            }
+        }
+    }
+}

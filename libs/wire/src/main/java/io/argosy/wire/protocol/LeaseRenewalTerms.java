@@ -1,0 +1,51 @@
+package io.argosy.wire.protocol;
+
+import com.google.protobuf.UnknownFieldSet;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import java.time.Duration;
+
+/**
+ * Defines lease renewal for push consumers. A lease is the time for which a delivered message stays invisible to other
+ * consumers. A consumer that supports renewal gets short leases and extends them with {@code RenewLeases}.
+ *
+ * <p>The consumer announces its support in field {@value #FIELD} of its receive requests. The public protocol lacks
+ * that field, so servers forward it unchanged, and a broker that cannot renew ignores it and grants a long lease.
+ */
+public final class LeaseRenewalTerms {
+
+    /**
+     * How long a delivered message stays invisible to other consumers, counted from the delivery or from the last
+     * renewal.
+     */
+    public static final Duration LEASE = Duration.ofSeconds(30);
+
+    /** The time between two renewals. A lease survives the loss of one renewal. */
+    public static final Duration INTERVAL = Duration.ofSeconds(10);
+
+    /**
+     * The time after a delivery at which the consumer stops renewing the message's lease, so that the message is
+     * redelivered if the application's listener hangs.
+     */
+    public static final Duration TOTAL_MAX = Duration.ofHours(3);
+
+    /** The maximum number of receipt handles in one request. */
+    public static final int HANDLES_MAX = 4096;
+
+    private static final int FIELD = 7002;
+
+    private static final UnknownFieldSet ANNOUNCEMENT = UnknownFieldSet.newBuilder()
+            .addField(FIELD, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+            .build();
+
+    private LeaseRenewalTerms() {}
+
+    /** Marks the request of a push consumer that renews its leases. */
+    public static ReceiveMessageRequest.Builder announce(ReceiveMessageRequest.Builder request) {
+        return request.mergeUnknownFields(ANNOUNCEMENT);
+    }
+
+    /** Returns whether the request comes from a push consumer that renews its leases. */
+    public static boolean isAnnounced(ReceiveMessageRequest request) {
+        return request.getAutoRenew() && request.getUnknownFields().hasField(FIELD);
+    }
+}

@@ -1,0 +1,36 @@
+package io.argosy.wire.protocol;
+
+import io.argosy.proto.v2.ReceiveMessageRequest;
+
+/**
+ * Decides when the push consumer of RocketMQ's Java gRPC client gets larger receive responses. Larger responses raise
+ * its throughput, because it has only one receive in flight, and each receive costs the brokers several replicated
+ * writes regardless of its size.
+ *
+ * <p>A large response must never fill the client's message cache, because the client then pauses for a second. The
+ * client requests the batch size that the server announced, or the free space in its cache if that is less. The server
+ * therefore announces one message more than a large response contains. A request for that full size proves that a large
+ * response will not fill the cache.
+ */
+public final class PushBatchSizePolicy {
+
+    /** The number of messages in a large response. */
+    public static final int MESSAGES_MAX = 128;
+
+    /**
+     * The batch size that the server announces to the push consumer of RocketMQ's Java gRPC client. It is one more than
+     * a large response contains, so that a request for this size proves that the response will not fill the client's
+     * cache.
+     */
+    public static final int ANNOUNCED_BATCH_SIZE = MESSAGES_MAX + 1;
+
+    private PushBatchSizePolicy() {}
+
+    public static boolean isOfferedTo(ClientHeaders client) {
+        return client.language().equals("JAVA") && !client.argosy() && !client.remoting() && !client.node();
+    }
+
+    public static boolean isRequested(ReceiveMessageRequest request) {
+        return request.getAutoRenew() && request.getBatchSize() == ANNOUNCED_BATCH_SIZE;
+    }
+}

@@ -1,0 +1,120 @@
+package io.argosy.wire.tls;
+
+import com.google.protobuf.ByteString;
+import io.argosy.wire.auth.Hmac;
+import io.grpc.Status;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import javax.net.ssl.SSLEngine;
+
+/**
+ * Creates and verifies cluster certificates, which prove that a process knows the cluster secret. Such a certificate is
+ * self-signed and has an extension with the HMAC of its public key, keyed with a key derived from the cluster secret.
+ * During a secret rotation, a certificate has one such extension for each secret, and one match is enough. Names and
+ * dates are not checked, so the certificates never expire.
+ */
+final class SecretBoundCertificates {
+
+    /**
+     * The OIDs of the certificate extensions that hold an HMAC, one for each key derived from the cluster secret file.
+     * There are up to three keys if that file has a byte order mark. The OIDs are UUID-based, which needs no
+     * registration (ITU-T X.667).
+     */
+    private static final List<String> EXTENSIONS = List.of(
+            "2.25.70934215821370920908657397692670479290",
+            "2.25.70934215821370920908657397692670479291",
+            "2.25.70934215821370920908657397692670479292");
+
+    /** An arbitrary issue date, because dates are not checked. */
+    private static final Instant MADE = Instant.parse("2026-01-01T00:00:00Z");
+
+    private static final int NAME_BYTES = 8;
+
+    private final List<byte[]> keys;
+
+    SecretBoundCertificates(List<byte[]> keys) {
+        this.keys = keys.stream().map(byte[]::clone).toList();
+    }
+
+    /**
+     * Returns a fingerprint of each key, in order, by which operators tell the keys apart. A fingerprint reveals
+     * nothing about its key.
+     */
+    List<ByteString> fingerprints() {
+        byte[] what = "name of this key".getBytes(StandardCharsets.US_ASCII);
+        return keys.stream()
+                .map(key -> ByteString.copyFrom(Hmac.SHA256.sign(key, what), 0, NAME_BYTES))
+                .toList();
+    }
+
+    SelfSignedCertificate newCertificate(SecureRandom random) throws GeneralSecurityException {
+        return SelfSignedCertificate.create(
+                "argosy",
+                MADE,
+                random,
+                publicKey -> IntStream.range(0, keys.size())
+                        .mapToObj(i -> CertificateWriter.extension(EXTENSIONS.get(i), of(publicKey, keys.get(i))))
+                        .toList());
+    }
+
+    private static byte[] of(PublicKey publicKey, byte[] key) {
+        return DerEncoder.octets(Hmac.SHA256.sign(key, publicKey.getEncoded()));
+    }
+
+    private void check(X509Certificate[] chain) throws CertificateException {
+        if (marks(chain[0]).isEmpty()) {
+            throw rejection(
+                    Status.UNIMPLEMENTED,
+                    "the other side shows no certificate of this cluster: it is not a server, or this is its"
+                            + " client port, or it requires certificates from a CA (peer.tlsAuthority)");
+        }
+        if (!isMarked(chain[0])) {
+            throw rejection(Status.UNAUTHENTICATED, "the cluster secrets of the two sides differ");
+        }
+    }
+
+    /** Returns whether a process of this cluster created the certificate. */
+    boolean isMarked(X509Certificate certificate) {
+        List<byte[]> shown = marks(certificate);
+        return keys.stream()
+                .map(key -> DerEncoder.octets(of(certificate.getPublicKey(), key)))
+                .anyMatch(mark -> shown.stream().anyMatch(other -> MessageDigest.isEqual(mark, other)));
+    }
+
+    private static List<byte[]> marks(X509Certificate certificate) {
+        return EXTENSIONS.stream()
+                .map(certificate::getExtensionValue)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Returns a handshake failure with a gRPC status as its cause, which gRPC then reports to the calls. */
+    static CertificateException rejection(Status status, String reason) {
+        return new CertificateException(reason, status.withDescription(reason).asRuntimeException());
+    }
+
+    BaseTrustManager trust() {
+        return new BaseTrustManager() {
+            @Override
+            void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
+                check(chain);
+            }
+
+            @Override
+            void checkServer(X509Certificate[] chain, String keyType, Optional<SSLEngine> engine)
+                    throws CertificateException {
+                check(chain);
+            }
+        };
+    }
+}

@@ -1,0 +1,173 @@
+package io.argosy.namesrv.route;
+
+import io.argosy.proto.v1.ReplicaAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * Tracks which broker group owns each group name, so that clients are never routed to a different group that was given
+ * the same name by mistake (docs/adr/0009). Guarded by the table's monitor.
+ *
+ * <p>A name is reserved while a replica of its owner is connected, and afterwards for as long as the group had owned
+ * it, up to one day. After a restart the name server has no reservations, and replicas report how long they have owned
+ * the name. The group that owned it longer wins. A group that never owned it waits until the others have had time to
+ * connect.
+ */
+final class BrokerGroupNameOwners {
+
+    /** Time after startup for previous owners to reconnect, which normally takes a second or two. */
+    static final Duration GRACE = Duration.ofSeconds(3);
+
+    /** Time after startup during which a group that owned a name longer can reclaim it from a connected group. */
+    static final Duration RECLAIM_WINDOW = Duration.ofMinutes(10);
+
+    static final Duration KEPT_MAX = Duration.ofDays(1);
+
+    private final long keptMinNanos;
+    private final OptionalLong startNanos;
+    private final Map<String, NameReservation> owners = new HashMap<>();
+
+    /**
+     * Creates an empty registry.
+     *
+     * @param keptMin the minimum time for which a name stays reserved for an unresponsive group
+     * @param startNanos the name server's start time; empty if no group can have registered here before
+     */
+    BrokerGroupNameOwners(Duration keptMin, OptionalLong startNanos) {
+        this.keptMinNanos = keptMin.toNanos();
+        this.startNanos = startNanos;
+    }
+
+    private static final class NameReservation {
+        final UUID groupUuid;
+        final long sinceNanos;
+        /** How long the group owned the name before this name server process started, as its replicas report. */
+        long heldBeforeNanos;
+
+        long heardNanos;
+        Set<ClientEndpoint> places = Set.of();
+
+        NameReservation(UUID groupUuid, long nowNanos) {
+            this.groupUuid = groupUuid;
+            this.sinceNanos = nowNanos;
+            this.heardNanos = nowNanos;
+        }
+
+        long heldNanos() {
+            return heldBeforeNanos + heardNanos - sinceNanos;
+        }
+    }
+
+    private record ClientEndpoint(String host, int port) {}
+
+    /**
+     * Returns the reason why the group cannot use its name now, or empty if it can.
+     *
+     * @param connected whether a replica of the name's current owner is connected
+     */
+    Optional<RegistrationResult.Rejected> rejection(ReplicaRegistration newcomer, boolean connected, long nowNanos) {
+        String name = newcomer.fence().groupName();
+        UUID uuid = newcomer.fence().groupUuid();
+        NameReservation owner = owners.get(name);
+        if (owner == null) {
+            return newcomer.heldNanos() == 0 && startedWithin(GRACE, nowNanos)
+                    ? Optional.of(new RegistrationResult.Rejected(
+                            "this name server has just started, and assigns the name " + name
+                                    + " only after its previous owner has had time to connect",
+                            true))
+                    : Optional.empty();
+        }
+        if (owner.groupUuid.equals(uuid)) {
+            return Optional.empty();
+        }
+        boolean hadItLonger = newcomer.heldNanos() > owner.heldNanos();
+        if (connected) {
+            return hadItLonger && startedWithin(RECLAIM_WINDOW, nowNanos)
+                    ? Optional.empty()
+                    : rejected("another group, " + owner.groupUuid + ", is registered as " + name
+                            + " and connected; yours is " + uuid
+                            + ". Give one of the two another name (group) or another name server (namesrv)");
+        }
+        return hadItLonger || isFree(owner, nowNanos) || reusesAddressOf(owner, newcomer)
+                ? Optional.empty()
+                : rejected("the name " + name + " is reserved for another group, " + owner.groupUuid
+                        + ", which is not connected now; yours is " + uuid
+                        + ". Give yours another name (group), or restart this name server if the other one is"
+                        + " permanently gone");
+    }
+
+    private static Optional<RegistrationResult.Rejected> rejected(String reason) {
+        return Optional.of(new RegistrationResult.Rejected(reason, false));
+    }
+
+    private boolean startedWithin(Duration span, long nowNanos) {
+        return startNanos.isPresent() && nowNanos - startNanos.getAsLong() < span.toNanos();
+    }
+
+    /**
+     * Returns whether the registering broker group listens on an address of the group that owns the name. If so, the
+     * owner cannot come back at that address.
+     */
+    private static boolean reusesAddressOf(NameReservation owner, ReplicaRegistration newcomer) {
+        return places(newcomer.replicas()).stream().anyMatch(owner.places::contains);
+    }
+
+    private boolean isFree(NameReservation owner, long nowNanos) {
+        long keptNanos = Math.max(keptMinNanos, Math.min(owner.heldNanos(), KEPT_MAX.toNanos()));
+        return nowNanos - owner.heardNanos >= keptNanos;
+    }
+
+    /** Records that the registering group owns its name. */
+    void accepted(ReplicaRegistration state, long nowNanos) {
+        String name = state.fence().groupName();
+        NameReservation owner = owners.get(name);
+        if (owner == null || !owner.groupUuid.equals(state.fence().groupUuid())) {
+            owner = new NameReservation(state.fence().groupUuid(), nowNanos);
+            owners.put(name, owner);
+        }
+        // The replica reports the total time for which its group has owned the name. Subtract the time since the group
+        // registered with this process, so that it is not counted twice.
+        long heldBeforeNanos = state.heldNanos() - (nowNanos - owner.sinceNanos);
+        owner.heldBeforeNanos = Math.max(owner.heldBeforeNanos, heldBeforeNanos);
+        owner.heardNanos = nowNanos;
+        owner.places = places(state.replicas());
+    }
+
+    /** Records a heartbeat from the owner of the name. */
+    void recordHeartbeat(String name, long nowNanos) {
+        NameReservation owner = owners.get(name);
+        if (owner != null) {
+            owner.heardNanos = nowNanos;
+        }
+    }
+
+    /** Returns whether the name is reserved for a group. */
+    boolean isReserved(String name) {
+        return owners.containsKey(name);
+    }
+
+    /** Releases the name immediately, because its group was removed from the cluster. */
+    void release(String name, UUID groupUuid) {
+        NameReservation owner = owners.get(name);
+        if (owner != null && owner.groupUuid.equals(groupUuid)) {
+            owners.remove(name);
+        }
+    }
+
+    void removeExpired(long nowNanos) {
+        owners.values().removeIf(owner -> isFree(owner, nowNanos));
+    }
+
+    private static Set<ClientEndpoint> places(List<ReplicaAddress> replicas) {
+        return replicas.stream()
+                .map(address -> new ClientEndpoint(address.getClientHost(), address.getClientPort()))
+                .collect(Collectors.toSet());
+    }
+}

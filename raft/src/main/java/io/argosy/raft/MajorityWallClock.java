@@ -1,0 +1,279 @@
+package io.argosy.raft;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The wall clock of a Raft group. It follows the local clock unless the majority of replicas report a different time,
+ * in which case it follows the majority (R62). One wrong clock out of three therefore does not affect the group's time.
+ *
+ * <p>With only two replicas it is unknown which clock is wrong, so the time continues as before. A single replica
+ * follows its local clock, but ignores jumps that are reverted within 30 s. Otherwise, a message delivered while the
+ * clock was briefly an hour ahead would stay invisible for an hour. Thread-safe.
+ */
+public final class MajorityWallClock implements InstantSource {
+
+    private static final Logger log = LoggerFactory.getLogger(MajorityWallClock.class);
+
+    /** The skew above which a clock counts as wrong. Synchronized clocks differ by only milliseconds. */
+    public static final long WRONG_MILLIS = 5_000;
+
+    /** Smaller changes are normal clock corrections and do not count as jumps. */
+    private static final long JUMP_MILLIS = 1_000;
+
+    private static final long DRIFT_MILLIS = 100;
+    private static final long HOLDS_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** Maximum round-trip time of a usable clock sample. A sample is accurate to half its round-trip time. */
+    private static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /**
+     * Delay before skew is logged. After a machine resumes from suspension, the peers' samples are stale for a second
+     * and its clock only appears to be wrong.
+     */
+    private static final long LOG_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /**
+     * The offset from the monotonic clock to the group's time.
+     *
+     * @param others whether the offset comes from the other replicas, because the local clock is wrong
+     * @param jumpedNanos when the local clock jumped, if the other replicas have not yet confirmed or overruled the
+     *     jump
+     */
+    private record ClockOffset(long offsetMillis, boolean others, OptionalLong jumpedNanos) {
+        static ClockOffset own(long offsetMillis) {
+            return new ClockOffset(offsetMillis, false, OptionalLong.empty());
+        }
+    }
+
+    /**
+     * The skew of the local clock relative to the other replicas.
+     *
+     * @param aheadMillis how far the local clock is ahead of the majority, or of the only responding peer; negative if
+     *     it is behind
+     * @param replicas the number of replicas compared, including this one
+     */
+    public record ClockSkew(long aheadMillis, int replicas) {
+
+        public boolean isWrong() {
+            return Math.abs(aheadMillis) > WRONG_MILLIS;
+        }
+
+        /** Returns whether enough clocks were compared to tell which one is wrong. */
+        public boolean isDecided() {
+            return replicas > 2;
+        }
+    }
+
+    private record ClockSample(long offsetMillis, long atNanos) {}
+
+    private final InstantSource own;
+    private final LongSupplier nanoClock;
+    /** Written only while holding the monitor. */
+    private volatile ClockOffset base;
+
+    private volatile ClockSkew skew = new ClockSkew(0, 1);
+
+    private volatile boolean compared;
+
+    /** The total time added by {@link #advance}. Written only while holding the monitor. */
+    private volatile long passedMillis;
+
+    // Guarded by this.
+    private final Map<ReplicaId, ClockSample> samples = new HashMap<>();
+    /**
+     * A past value of the group's time, as supplied to {@link #remember} at {@link #rememberedNanos}. It is stored as
+     * an offset from the monotonic clock, and decides which clock to trust if two disagree at startup.
+     */
+    private OptionalLong rememberedOffset = OptionalLong.empty();
+
+    private long rememberedNanos;
+    private OptionalLong wrongSinceNanos = OptionalLong.empty();
+    private boolean skewLogged;
+
+    /**
+     * Creates a clock that initially follows the local time.
+     *
+     * @param own the local wall clock
+     * @param nanoClock a monotonic clock
+     */
+    public MajorityWallClock(InstantSource own, LongSupplier nanoClock) {
+        this.own = own;
+        this.nanoClock = nanoClock;
+        this.base = ClockOffset.own(ownOffset(nanoClock.getAsLong()));
+    }
+
+    private static long steadyMillis(long nanos) {
+        return TimeUnit.NANOSECONDS.toMillis(nanos);
+    }
+
+    private long ownOffset(long nanos) {
+        return own.millis() - steadyMillis(nanos);
+    }
+
+    @Override
+    public Instant instant() {
+        return Instant.ofEpochMilli(millis());
+    }
+
+    @Override
+    public long millis() {
+        return agreedMillis() + passedMillis;
+    }
+
+    /**
+     * Advances the group's time, for application tests. Must be called with the same value on every replica. Clock
+     * comparisons exclude this offset, so no clock appears wrong in between.
+     */
+    public synchronized void advance(Duration time) {
+        passedMillis = Math.addExact(passedMillis, time.toMillis());
+    }
+
+    private long agreedMillis() {
+        while (true) {
+            ClockOffset now = base;
+            long told = own.millis();
+            long nanos = nanoClock.getAsLong();
+            long expected = steadyMillis(nanos) + now.offsetMillis;
+            long off = Math.abs(told - expected);
+            if (now.others) {
+                return expected;
+            }
+            if (off <= DRIFT_MILLIS && now.jumpedNanos.isEmpty()) {
+                return told;
+            }
+            ClockOffset next;
+            if (off <= JUMP_MILLIS) {
+                next = ClockOffset.own(told - steadyMillis(nanos));
+            } else if (now.jumpedNanos.isEmpty()) {
+                next = new ClockOffset(now.offsetMillis, false, OptionalLong.of(nanos));
+            } else if (nanos - now.jumpedNanos.getAsLong() < HOLDS_NANOS) {
+                return expected;
+            } else {
+                next = ClockOffset.own(told - steadyMillis(nanos));
+                log.warn(
+                        "this machine's clock was changed, the replica uses the new time changedMillis={}",
+                        told - expected);
+            }
+            replace(now, next);
+        }
+    }
+
+    /** Replaces the offset unless another thread has already changed it. */
+    private synchronized void replace(ClockOffset known, ClockOffset next) {
+        if (base.equals(known)) {
+            base = next;
+        }
+    }
+
+    /** Returns the uncorrected local time, which is reported to the other replicas. */
+    public long ownMillis() {
+        return own.millis();
+    }
+
+    /** Returns the skew of the local clock, as of the last {@link #compare}. */
+    public ClockSkew skew() {
+        return skew;
+    }
+
+    /** Returns whether the local clock is known to be wrong, in which case another replica should be the leader. */
+    public boolean isWrong() {
+        ClockSkew now = skew;
+        return now.isWrong() && now.isDecided();
+    }
+
+    /** Returns whether the clock has been compared with a peer's since startup, so that any skew is known. */
+    public boolean isCompared() {
+        return compared;
+    }
+
+    /** Supplies a past value of the group's time. If two clocks disagree at startup, the one closer to it is used. */
+    public synchronized void remember(long millis) {
+        rememberedNanos = nanoClock.getAsLong();
+        rememberedOffset = OptionalLong.of(millis - passedMillis - steadyMillis(rememberedNanos));
+    }
+
+    /**
+     * Records a sample of another replica's clock.
+     *
+     * @param theirMillis the wall-clock time that the replica reported
+     */
+    public synchronized void recordSample(ReplicaId replica, long theirMillis, long askedNanos, long answeredNanos) {
+        if (answeredNanos - askedNanos <= ANSWER_NANOS_MAX) {
+            long readNanos = askedNanos + (answeredNanos - askedNanos) / 2;
+            samples.put(replica, new ClockSample(theirMillis - steadyMillis(readNanos), answeredNanos));
+            compare();
+        }
+    }
+
+    /** Compares the clocks. Must be called every second, so that samples of unresponsive replicas expire. */
+    public synchronized void compare() {
+        long nanos = nanoClock.getAsLong();
+        samples.values().removeIf(answer -> nanos - answer.atNanos > FRESH_NANOS);
+        ClockOffset now = base;
+        long ownOffset = ownOffset(nanos);
+        long[] offsets = LongStream.concat(
+                        LongStream.of(ownOffset), samples.values().stream().mapToLong(ClockSample::offsetMillis))
+                .sorted()
+                .toArray();
+        if (offsets.length == 1) {
+            long ahead = now.others ? ownOffset - now.offsetMillis : 0;
+            skew = new ClockSkew(ahead, 1);
+            if (now.others && Math.abs(ahead) <= WRONG_MILLIS / 2) {
+                base = ClockOffset.own(ownOffset);
+            }
+            logSkew(nanos);
+            return;
+        }
+        compared = true;
+        // Use the time supplied to remember() only while it is recent. Later, this replica's current time is the better
+        // reference, because it has been following the group's time.
+        boolean isNews = nanos - rememberedNanos <= HOLDS_NANOS;
+        long soFar = isNews ? rememberedOffset.orElse(now.offsetMillis) : now.offsetMillis;
+        rememberedOffset = OptionalLong.empty();
+        long low = offsets[(offsets.length - 1) / 2];
+        long high = offsets[offsets.length / 2];
+        long most = Math.abs(low - soFar) <= Math.abs(high - soFar) ? low : high;
+        long farther = Math.abs(ownOffset - low) > Math.abs(ownOffset - high) ? low : high;
+        skew = new ClockSkew(ownOffset - farther, offsets.length);
+        long off = Math.abs(ownOffset - most);
+        // Hysteresis: a skew close to the threshold must not switch the time source on every comparison.
+        if (off > (now.others ? WRONG_MILLIS / 2 : WRONG_MILLIS)) {
+            base = new ClockOffset(most, true, OptionalLong.empty());
+        } else if (now.others || off <= JUMP_MILLIS) {
+            base = ClockOffset.own(ownOffset);
+        }
+        logSkew(nanos);
+    }
+
+    private void logSkew(long nanos) {
+        if (!skew.isWrong()) {
+            if (skewLogged) {
+                log.info("this machine's clock agrees with those of the other replicas again");
+            }
+            wrongSinceNanos = OptionalLong.empty();
+            skewLogged = false;
+        } else if (wrongSinceNanos.isEmpty()) {
+            wrongSinceNanos = OptionalLong.of(nanos);
+        } else if (!skewLogged && nanos - wrongSinceNanos.getAsLong() >= LOG_DELAY_NANOS) {
+            skewLogged = true;
+            log.warn(
+                    "{}: correct the clock and enable time synchronization aheadMillis={} replicas={}",
+                    skew.isDecided()
+                            ? "this machine's clock is wrong, so the time of the other replicas is used"
+                            : "this machine's clock differs from that of the only reachable replica, so one of the two"
+                                    + " is wrong",
+                    skew.aheadMillis,
+                    skew.replicas);
+        }
+    }
+}

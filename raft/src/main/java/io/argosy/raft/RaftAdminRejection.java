@@ -1,0 +1,55 @@
+package io.argosy.raft;
+
+/**
+ * The reason why a membership change or leadership transfer was rejected. The request had no effect and can be retried
+ * once the cause is resolved.
+ *
+ * @param text a message for the operator that names the cause and how to fix it
+ */
+public record RaftAdminRejection(Reason reason, String text) {
+
+    public enum Reason {
+        /** The leader has not committed an entry in its term yet (R49). Transient. */
+        TERM_NOT_OPEN,
+        /** A voter has not yet told this leader which log entries it stores (D2). Transient. */
+        NOT_HEARD_YET,
+        /** The previous membership change is not committed yet (R50). */
+        CHANGE_UNDER_WAY,
+        TRANSFER_UNDER_WAY,
+        /** An existing member has this replica ID. */
+        ID_TAKEN,
+        /** This replica ID belonged to a removed member and cannot be reused (R37). */
+        ID_RETIRED,
+        /** The data directory of the new replica already belongs to a member with another replica ID. */
+        STORE_TAKEN,
+        /** The server at the address does not have an empty data directory, or is not the expected replica. */
+        WRONG_STORE,
+        /** The replica's software version is too old to apply the group's log. */
+        OLDER_PROGRAM,
+        UNKNOWN_REPLICA,
+        ALREADY_VOTER,
+        /** The target is a learner, and only voters can be the leader. */
+        NOT_A_VOTER,
+        ALREADY_LEADER,
+        /** The replica lags too far behind the leader. */
+        NOT_CAUGHT_UP,
+        /**
+         * The replica is still fetching the log entries that precede its snapshot, or the requested removal could lose
+         * the last copy of such entries (D2).
+         */
+        HOLLOW,
+        UNREACHABLE,
+        DISK_SLOW,
+        LAST_VOTER,
+        /**
+         * Too few voters of the new membership respond to form a quorum. The group could then commit nothing, not even
+         * a change that restores the old membership.
+         */
+        QUORUM_AT_RISK,
+        /** No voter is eligible to become the leader. */
+        NO_SUCCESSOR,
+        /** The target of a leadership transfer did not become the leader. */
+        NO_ANSWER,
+        TOO_LARGE
+    }
+}

@@ -1,0 +1,245 @@
+package io.argosy.raft.core;
+
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import java.util.OptionalLong;
+
+/**
+ * Keeps elections safe after this replica has lost log entries, for example to disk corruption
+ * (docs/internals/raft-rules.md, section 9). The replica may have acknowledged the lost entries. It therefore grants
+ * votes as if its log still had them, but campaigns only with the entries that it can still send.
+ *
+ * <p>This special handling ends when the log has grown back to its former end. By then no acknowledged entry is
+ * missing: the log either has the same last entry again, or has an entry of a later leader, which follows all entries
+ * committed in earlier terms.
+ */
+final class LostEntryElectionBounds {
+
+    private final RaftLogView log;
+    private final DurabilityTracker durability;
+    private final MissingDataTracker shortfall;
+
+    /** The term at startup, which is an upper bound for the terms of the entries that were in the log then. */
+    private final long restoredTerm;
+    /**
+     * The term and index at which the log ended before corrupt or missing entries were discarded. This value is
+     * persisted with the term and vote.
+     */
+    private LogEnd reached;
+
+    /**
+     * The time at which an append from the current leader first found that this log has corrupt entries whose terms are
+     * unknown. The leader may overwrite those entries after a delay that starts at this time.
+     */
+    private OptionalLong unknownMetNanos = OptionalLong.empty();
+
+    /** The stream session and index of the last append that this replica rejected because of missing entries. */
+    private long rejectedSession;
+
+    private long rejectedIndex;
+    /**
+     * The index up to which the leader must resend entries after this replica has lost some. Once that index is
+     * durable, the log again has every entry that the leader counted as acknowledged.
+     */
+    private OptionalLong resendTarget = OptionalLong.empty();
+
+    LostEntryElectionBounds(
+            RaftLogView log, DurabilityTracker durability, MissingDataTracker shortfall, HardState restored) {
+        this.log = log;
+        this.durability = durability;
+        this.shortfall = shortfall;
+        this.reached = restored.reached();
+        this.restoredTerm = restored.term();
+    }
+
+    LogEnd reached() {
+        return reached;
+    }
+
+    /**
+     * Returns the last term and index with which a candidate's log is compared before granting a vote. Lost entries are
+     * included, because this replica may have acknowledged them.
+     */
+    LogEnd end() {
+        long atLeast = log.lastTerm();
+        LogEnd end =
+                new LogEnd(isUnknown(log.lastIndex()) ? Math.max(restoredTerm, atLeast) : atLeast, log.lastIndex());
+        return end.max(reached);
+    }
+
+    /**
+     * Returns the last term and index that this replica claims in its own vote requests. The claim ends before the
+     * first lost uncommitted entry, because this replica could not send that entry to others.
+     */
+    LogEnd offeredEnd(long commitIndex) {
+        long lost = shortfall.firstLostAfter(commitIndex);
+        long index = lost == 0 ? log.lastIndex() : lost - 1;
+        return new LogEnd(log.termAt(index), index);
+    }
+
+    /** Returns whether the log still has every entry that it ever had. */
+    boolean hasLostNothing(long commitIndex) {
+        return !offeredEnd(commitIndex).isBehind(end());
+    }
+
+    /**
+     * Returns whether the first entry that a candidate with the given log end lacks is corrupt in this log, and may be
+     * a torn write that was never durable. The entries after it are useless without it.
+     *
+     * <p>If all voters report this, the entry can be discarded. A committed entry would have been fsynced on a
+     * majority, and all of those copies would have to be corrupt. Returns false while a snapshot is being installed,
+     * because repairs are not reported then.
+     */
+    boolean hasDoubtfulAfter(LogEnd end, long commitIndex) {
+        long index = log.lastIndexWithTermAtMost(log.lastIndex(), end.term());
+        long common = log.termAt(index) == end.term() ? Math.min(index, end.index()) : index;
+        return !end.isBehind(reached)
+                && common >= commitIndex
+                && !shortfall.installing()
+                && shortfall.firstUnknownAfter(commitIndex) == 0
+                && shortfall.isDoubtful(common + 1);
+    }
+
+    /**
+     * Returns whether corruption has made the term of the entry at this index unknown. The index may also be the one
+     * just before the log's first index.
+     */
+    boolean isUnknown(long index) {
+        return shortfall.isUnknown(index) || log.isUnknownFront(index);
+    }
+
+    /**
+     * Returns whether a lost entry can have had this term. Terms never decrease along the log, so the known terms on
+     * either side are its bounds.
+     */
+    boolean mayBeOfTerm(long index, long entryTerm) {
+        long behind = shortfall.firstKnownAfter(index);
+        return log.termAt(index) <= entryTerm && (behind > log.lastIndex() || entryTerm <= log.termAt(behind));
+    }
+
+    /**
+     * Returns whether replacing the log with a snapshot at this index could discard valid entries that this replica has
+     * acknowledged. That is possible if the local entry at the index is corrupt and its term is unknown. It may then be
+     * the snapshot's last entry, in which case the entries after it are valid.
+     */
+    boolean mayHaveAckedAfter(long index, long snapshotTerm) {
+        return index < log.lastIndex() && shortfall.isUnknown(index) && log.termAt(index) <= snapshotTerm;
+    }
+
+    /**
+     * Describes how an append request relates to corrupt local entries whose terms are unknown.
+     *
+     * @param first the index of the first such entry that is not committed, or 0 if there is none
+     * @param hidesPrevious whether the request's {@code prevIndex} cannot be matched, because that entry is lost or
+     *     follows a lost entry
+     * @param isReplaced whether the leader's entries overwrite the lost entries
+     */
+    record LostTermGap(long first, boolean hidesPrevious, boolean isReplaced) {
+
+        private static final LostTermGap NONE = new LostTermGap(0, false, false);
+
+        /**
+         * Returns the index at which the leader should retry a rejected append. If corrupt entries prevent matching the
+         * request's {@code prevIndex}, the hint is lowered to before those entries.
+         */
+        long before(long hint) {
+            return hidesPrevious ? Math.min(hint, first - 1) : hint;
+        }
+    }
+
+    /**
+     * Determines how corrupt local entries with unknown terms affect an append request. Returns
+     * {@link LostTermGap#NONE} if there are no such entries.
+     */
+    LostTermGap gap(AppendRequest m, long commitIndex, long nowNanos, long spanNanos) {
+        boolean replaced = replacesUnknown(commitIndex, m.commitIndex(), nowNanos, spanNanos);
+        long first = shortfall.firstUnknownAfter(commitIndex);
+        if (first == 0) {
+            return LostTermGap.NONE;
+        }
+        long prev = m.prevIndex();
+        return new LostTermGap(first, prev >= first && (replaced || shortfall.isUnknown(prev)), replaced);
+    }
+
+    /**
+     * Returns whether the leader may now overwrite corrupt local entries whose terms are unknown. This is allowed only
+     * after a delay. Meanwhile, the other replicas may commit those entries, and the local copies can then be repaired
+     * without truncating the log.
+     */
+    private boolean replacesUnknown(long commitIndex, long leaderCommitIndex, long nowNanos, long spanNanos) {
+        long unknown = shortfall.firstUnknownAfter(commitIndex);
+        if (unknown == 0 || leaderCommitIndex >= unknown) {
+            unknownMetNanos = OptionalLong.empty();
+            return false;
+        }
+        if (unknownMetNanos.isEmpty()) {
+            unknownMetNanos = OptionalLong.of(nowNanos);
+        }
+        return nowNanos - unknownMetNanos.getAsLong() >= spanNanos;
+    }
+
+    // ------------------------------------------------------------------------------ the old end of the log
+
+    /** Remembers the current end of the log. Must be called before lost entries are discarded. */
+    void rememberEnd() {
+        reached = end();
+    }
+
+    /** Records that this replica has acknowledged an entry that it no longer has. */
+    void rememberLoss(LogEnd acknowledged) {
+        reached = acknowledged.max(reached);
+    }
+
+    /** Records that an append on this stream was rejected because it does not match the local log. */
+    void recordRejection(long session, long prevIndex) {
+        rejectedSession = session;
+        rejectedIndex = prevIndex;
+    }
+
+    /**
+     * Determines the index up to which the leader must resend entries, after this replica has lost an unknown number of
+     * them. The first append on a new stream starts after the last entry that the leader counts as acknowledged. If
+     * this replica has that entry, it also has all earlier ones. Otherwise it rejects the append, and the leader resets
+     * its match index (R36). The next append that starts below the rejected index then supplies the leader's commit
+     * index as the target.
+     */
+    void noteResendTarget(AppendRequest m, long term) {
+        if (reached.isUnknown() && reached.term() == term && resendTarget.isEmpty()) {
+            if (m.session() != rejectedSession || m.prevIndex() < rejectedIndex) {
+                resendTarget = OptionalLong.of(Math.max(m.prevIndex(), m.commitIndex()));
+            }
+        }
+    }
+
+    /**
+     * Ends the special voting rule for lost entries, by forgetting where the log ended before the loss. This happens
+     * once each lost entry is restored or can no longer be committed. Must be called when the durable index advances.
+     */
+    void clearIfRestored(long term, long commitIndex) {
+        if (reached.equals(LogEnd.NONE)) {
+            return;
+        }
+        if (isResent(term)
+                || (shortfall.firstUnknownAfter(commitIndex) == 0
+                        && log.firstIndex() <= durability.durableIndex()
+                        && !durableEnd().isBehind(reached))) {
+            reached = LogEnd.NONE;
+        }
+    }
+
+    private LogEnd durableEnd() {
+        return new LogEnd(log.termAt(durability.durableIndex()), durability.durableIndex());
+    }
+
+    /**
+     * Returns whether the leader has resent the entries that this replica acknowledged to it and then lost. The leader
+     * then no longer counts the lost copies toward a quorum. This log again has all entries that were committed at that
+     * time, followed by an entry of the leader's term.
+     */
+    private boolean isResent(long term) {
+        return reached.isUnknown()
+                && reached.term() == term
+                && resendTarget.isPresent()
+                && durability.durableIndex() >= resendTarget.getAsLong()
+                && log.termAt(durability.durableIndex()) == term;
+    }
+}

@@ -1,0 +1,197 @@
+package io.argosy.raft.node;
+
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.core.RaftMessage.AppendRequest;
+import io.argosy.raft.core.RaftMessage.AppendResponse;
+import io.argosy.raft.core.RaftMessage.Heartbeat;
+import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
+import io.argosy.raft.core.RaftMessage.LeaderResigned;
+import io.argosy.raft.core.RaftMessage.SnapshotOffer;
+import io.argosy.raft.core.RaftMessage.TimeoutNow;
+import io.argosy.raft.core.RaftMessage.VoteRequest;
+import io.argosy.raft.core.RaftMessage.VoteResponse;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * A ring buffer of the latest event loop inputs, for the diagnostic bundle. Each input takes eight longs. Recording
+ * allocates nothing, because it runs for every message. Payloads are not recorded. Owned by the event loop; another
+ * thread that reads it while the loop runs may see a partly written record.
+ */
+@SuppressWarnings("EnumOrdinal") // The ordinals appear only in memory and in diagnostics.
+final class RaftInputRingBuffer {
+
+    /** The number of inputs that are kept. */
+    static final int INPUTS = 10_000;
+
+    private static final int WORDS = 8;
+
+    private static final List<Class<?>> OTHERS = List.of(RaftLoopEvent.RareEvent.class.getPermittedSubclasses());
+
+    private static final List<Kind> KINDS = List.of(Kind.values());
+
+    /** The type of an input, with the names of its values. */
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+    private enum Kind {
+        /** "why" is 0 for an election timeout, 1 for a leadership transfer, and 2 if the leader is known to be gone. */
+        VOTE_REQUEST("term", "lastIndex", "lastTerm", "preVote", "why", "hollow"),
+        VOTE_RESPONSE("term", "granted", "preVote", "refusal"),
+        APPEND_REQUEST("term", "prevIndex", "prevTerm", "commitIndex", "session", "entries"),
+        APPEND_RESPONSE("term", "rejected", "index", "hintTerm", "hintIndex", "appliedIndex"),
+        HEARTBEAT("term", "commitIndex", "readRound", "session", "windowEnd", "windowHash"),
+        HEARTBEAT_RESPONSE("term", "readRound", "durableIndex", "appliedIndex", "diskSlow", "completeFrom"),
+        TIMEOUT_NOW("term"),
+        SNAPSHOT_OFFER("term", "prevIndex", "prevTerm"),
+        LEADER_RESIGNED("term"),
+        PROPOSAL("bytes"),
+        READ,
+        PEER_RESET("session"),
+        PEER_UNREACHABLE,
+        PEER_LOST,
+        LOG_READ("session", "entries"),
+        /** An infrequent event, identified by its position in {@link RaftInputRingBuffer#OTHERS}. */
+        OTHER,
+        PERSISTED("sequence"),
+        APPLIED("index"),
+        ROLE("leading", "term", "leader", "lastIndex", "commitIndex");
+
+        private final List<String> valueNames;
+
+        Kind(String... valueNames) {
+            this.valueNames = List.of(valueNames);
+        }
+    }
+
+    private final long[] words = new long[INPUTS * WORDS];
+    private long count;
+
+    void input(RaftLoopEvent input, long nowNanos) {
+        if (input instanceof RaftLoopEvent.MessageReceived received) {
+            message(received.from().value(), received.message(), nowNanos);
+        } else if (input instanceof RaftProposal proposal) {
+            append(Kind.PROPOSAL, 0, nowNanos, proposal.sizeBytes);
+        } else if (input instanceof RaftLoopEvent.ReadIndexRequested) {
+            append(Kind.READ, 0, nowNanos);
+        } else if (input instanceof RaftLoopEvent.PeerStateChanged peer) {
+            Kind kind = switch (peer.event()) {
+                case RESET -> Kind.PEER_RESET;
+                case UNREACHABLE -> Kind.PEER_UNREACHABLE;
+                case LOST -> Kind.PEER_LOST;
+            };
+            append(kind, peer.peer().value(), nowNanos, peer.session());
+        } else if (input instanceof RaftLoopEvent.LogReadCompleted read) {
+            setValues(read.session(), read.entries().size(), 0, 0, 0, 0);
+            append(Kind.LOG_READ, read.peer().value(), nowNanos);
+        } else {
+            append(Kind.OTHER, 0, nowNanos, OTHERS.indexOf(input.getClass()));
+        }
+    }
+
+    void persisted(long sequence, long nowNanos) {
+        append(Kind.PERSISTED, 0, nowNanos, sequence);
+    }
+
+    void applied(long index, long nowNanos) {
+        append(Kind.APPLIED, 0, nowNanos, index);
+    }
+
+    void role(boolean leading, long term, int leader, long lastIndex, long commitIndex, long nowNanos) {
+        setValues(flag(leading), term, leader, lastIndex, commitIndex, 0);
+        append(Kind.ROLE, 0, nowNanos);
+    }
+
+    private void message(int from, RaftMessage message, long nowNanos) {
+        if (message instanceof AppendRequest m) {
+            int entries = m.entries().size();
+            setValues(m.term(), m.prevIndex(), m.prevTerm(), m.commitIndex(), m.session(), entries);
+            append(Kind.APPEND_REQUEST, from, nowNanos);
+        } else if (message instanceof AppendResponse m) {
+            setValues(m.term(), flag(m.rejected()), m.index(), m.hintTerm(), m.hintIndex(), m.appliedIndex());
+            append(Kind.APPEND_RESPONSE, from, nowNanos);
+        } else if (message instanceof Heartbeat m) {
+            setValues(m.term(), m.commitIndex(), m.readRound(), m.session(), m.windowEnd(), m.windowHash());
+            append(Kind.HEARTBEAT, from, nowNanos);
+        } else if (message instanceof HeartbeatResponse m) {
+            long diskSlow = flag(m.diskSlow());
+            setValues(m.term(), m.readRound(), m.durableIndex(), m.appliedIndex(), diskSlow, m.completeFrom());
+            append(Kind.HEARTBEAT_RESPONSE, from, nowNanos);
+        } else if (message instanceof VoteRequest m) {
+            long why = m.transfer() ? 1 : m.leaderLost() ? 2 : 0;
+            setValues(m.term(), m.lastIndex(), m.lastTerm(), flag(m.preVote()), why, flag(m.backfilling()));
+            append(Kind.VOTE_REQUEST, from, nowNanos);
+        } else if (message instanceof VoteResponse m) {
+            int rejection = m.rejection().ordinal();
+            setValues(m.term(), flag(m.granted()), flag(m.preVote()), rejection, 0, 0);
+            append(Kind.VOTE_RESPONSE, from, nowNanos);
+        } else if (message instanceof TimeoutNow m) {
+            append(Kind.TIMEOUT_NOW, from, nowNanos, m.term());
+        } else if (message instanceof SnapshotOffer m) {
+            setValues(m.term(), m.prevIndex(), m.prevTerm(), 0, 0, 0);
+            append(Kind.SNAPSHOT_OFFER, from, nowNanos);
+        } else if (message instanceof LeaderResigned m) {
+            append(Kind.LEADER_RESIGNED, from, nowNanos, m.term());
+        } else {
+            throw new AssertionError(message);
+        }
+    }
+
+    private static long flag(boolean set) {
+        return set ? 1 : 0;
+    }
+
+    /** Sets the values of the record that is appended next. */
+    private void setValues(long a, long b, long c, long d, long e, long f) {
+        int at = (int) (count % INPUTS) * WORDS;
+        words[at + 2] = a;
+        words[at + 3] = b;
+        words[at + 4] = c;
+        words[at + 5] = d;
+        words[at + 6] = e;
+        words[at + 7] = f;
+    }
+
+    private void append(Kind kind, int from, long nowNanos, long onlyValue) {
+        setValues(onlyValue, 0, 0, 0, 0, 0);
+        append(kind, from, nowNanos);
+    }
+
+    private void append(Kind kind, int from, long nowNanos) {
+        int at = (int) (count % INPUTS) * WORDS;
+        words[at] = nowNanos;
+        words[at + 1] = (long) kind.ordinal() << 32 | from;
+        count++;
+    }
+
+    /** Returns the total number of recorded inputs, including overwritten ones. */
+    long count() {
+        return count;
+    }
+
+    /**
+     * Formats one line per input, oldest first.
+     *
+     * @param nowNanos the time to which the printed timestamps are relative
+     */
+    String lines(long nowNanos) {
+        StringBuilder out = new StringBuilder();
+        for (long i = Math.max(0, count - INPUTS); i < count; i++) {
+            int at = (int) (i % INPUTS) * WORDS;
+            Kind kind = KINDS.get((int) (words[at + 1] >>> 32));
+            int from = (int) words[at + 1];
+            out.append(String.format(Locale.ROOT, "%,.3f ms ", (words[at] - nowNanos) / 1e6))
+                    .append(kind);
+            if (from > 0) {
+                out.append(" from=").append(new ReplicaId(from));
+            }
+            if (kind == Kind.OTHER) {
+                out.append(' ').append(OTHERS.get((int) words[at + 2]).getSimpleName());
+            }
+            for (int v = 0; v < kind.valueNames.size(); v++) {
+                out.append(' ').append(kind.valueNames.get(v)).append('=').append(words[at + 2 + v]);
+            }
+            out.append('\n');
+        }
+        return out.toString();
+    }
+}

@@ -1,0 +1,161 @@
+package io.argosy.raft.storage;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Reads uncached parts of a file with direct I/O. Otherwise the kernel would read ahead by megabytes for a sequential
+ * reader, which delays log fsyncs and evicts other pages
+ * ({@code docs/adr/0008-old-messages-are-read-past-the-page-cache.md}).
+ *
+ * <p>The decision is made per 16 MiB region. A cached region is read from the page cache. A region that is read more
+ * than once has several readers, so further reads use the page cache and populate it.
+ */
+final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
+
+    static final long PART_BYTES = 16 << 20;
+
+    /**
+     * The bytes of a 16 MiB file region that are read with direct I/O before reads switch to the page cache. Reading
+     * more than the region's size indicates several readers, which benefit from caching. The extra quarter allows for
+     * one reader's overlapping reads.
+     */
+    private static final long COLD_BYTES = PART_BYTES + PART_BYTES / 4;
+
+    /**
+     * Reads below this size always use the page cache, because checking whether their data is cached costs too much.
+     * Sequential small reads can therefore still trigger the kernel's readahead.
+     */
+    static final int READ_BYTES_MIN = 32 << 10;
+
+    /** The alignment of direct reads. File systems with larger blocks fall back to the page cache. */
+    private static final int BLOCK_BYTES = 4096;
+
+    private static final Path THREAD_IO = Path.of("/proc/thread-self/io");
+    private static final String FROM_DISKS = "read_bytes:";
+
+    /** Checks whether the page at a file position is in the page cache. */
+    interface PageCacheProbe {
+        boolean holds(long position) throws IOException;
+    }
+
+    /** Returns a thread-local aligned buffer for direct reads of up to {@code bytes}. */
+    static ThreadLocal<ByteBuffer> buffers(int bytes) {
+        return ThreadLocal.withInitial(
+                () -> ByteBuffer.allocateDirect(bytes + 3 * BLOCK_BYTES).alignedSlice(BLOCK_BYTES));
+    }
+
+    private final ThreadLocal<ByteBuffer> buffers;
+    private final PageCacheProbe pageCache;
+    private final Optional<ReopeningReadChannel> direct;
+
+    /**
+     * For each 16 MiB region of the file, the number of bytes left to read before the read method is chosen again. A
+     * positive value selects direct I/O, and a negative value the page cache.
+     */
+    private final Map<Long, Long> budgets = new HashMap<>();
+
+    DirectIoFileReader(Path file, ThreadLocal<ByteBuffer> buffers, PageCacheProbe pageCache) throws IOException {
+        this.buffers = buffers;
+        this.pageCache = pageCache;
+        this.direct = openDirect(file, buffers.get().clear().limit(BLOCK_BYTES));
+    }
+
+    /**
+     * Opens the file for direct reads. Returns empty, so that the page cache is used, if direct I/O is unsupported, the
+     * file was deleted, or no file descriptor is available.
+     */
+    private static Optional<ReopeningReadChannel> openDirect(Path file, ByteBuffer block) throws IOException {
+        if (DirectIo.OPTION.isEmpty()) {
+            return Optional.empty();
+        }
+        ReopeningReadChannel channel;
+        try {
+            channel = new ReopeningReadChannel(file, StandardOpenOption.READ, DirectIo.OPTION.get());
+        } catch (UnsupportedOperationException | IOException e) {
+            return Optional.empty();
+        }
+        try {
+            channel.read(block, 0);
+            return Optional.of(channel);
+        } catch (IOException e) {
+            channel.close();
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Returns a probe that reads one byte and checks whether that caused disk I/O. A single isolated read triggers no
+     * readahead. Positions beyond the end of the file count as uncached.
+     */
+    static PageCacheProbe pageCacheOf(ReopeningReadChannel file) {
+        return position -> {
+            long before = bytesFromDisks();
+            return file.read(ByteBuffer.allocate(1), position) > 0 && bytesFromDisks() == before;
+        };
+    }
+
+    /**
+     * Returns the bytes that this thread has read from disks. Always 0 if unavailable, so everything counts as cached.
+     */
+    private static long bytesFromDisks() throws IOException {
+        if (!Files.isReadable(THREAD_IO)) {
+            return 0;
+        }
+        return Files.readAllLines(THREAD_IO).stream()
+                .filter(line -> line.startsWith(FROM_DISKS))
+                .mapToLong(line ->
+                        Long.parseLong(line.substring(FROM_DISKS.length()).strip()))
+                .sum();
+    }
+
+    /**
+     * Returns whether this read should use direct I/O instead of the page cache, and counts its bytes for its 16 MiB
+     * file region. Synchronized because all readers share the counts, so that one page cache check serves all of them.
+     */
+    synchronized boolean shouldBypass(long position, int bytes) throws IOException {
+        if (direct.isEmpty()) {
+            return false;
+        }
+        long part = position / PART_BYTES;
+        long budget = budgets.getOrDefault(part, 0L);
+        if (budget == 0) {
+            // Probe the region's last byte, which readahead from the previous region does not reach.
+            budget = pageCache.holds((part + 1) * PART_BYTES - 1) ? -PART_BYTES : COLD_BYTES;
+        }
+        if (budget < 0) {
+            budgets.put(part, Math.min(0, budget + bytes));
+            return false;
+        }
+        budgets.put(part, budget > bytes ? budget - bytes : -PART_BYTES);
+        return true;
+    }
+
+    @Override
+    public int read(ByteBuffer target, long position) throws IOException {
+        int skipped = (int) (position % BLOCK_BYTES);
+        ByteBuffer room = buffers.get().clear();
+        int wanted = Math.min(target.remaining(), room.capacity() - 2 * BLOCK_BYTES);
+        room.limit((skipped + wanted + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES);
+        int count = Math.min(direct.orElseThrow().read(room, position - skipped) - skipped, wanted);
+        if (count <= 0) {
+            return -1;
+        }
+        target.put(room.limit(skipped + count).position(skipped));
+        return count;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (direct.isPresent()) {
+            direct.get().close();
+        }
+    }
+}

@@ -1,0 +1,428 @@
+package io.argosy.raft.storage;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.core.HardState;
+import io.argosy.raft.core.IndexRange;
+import io.argosy.raft.core.RestoredRaftState;
+import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
+import io.argosy.raft.storage.StoreIdentity.JoinedGroup;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The {@link ReplicaStore} in a data directory on a {@link Disk}. */
+public final class DiskReplicaStore implements ReplicaStore {
+
+    private static final Logger logger = LoggerFactory.getLogger(DiskReplicaStore.class);
+
+    private static final UUID NO_BOOT = new UUID(0, 0);
+
+    private final Disk disk;
+    private final Path folder;
+    private final Closeable lock;
+    private final HardStateFile hardState;
+    private final SegmentedLog log;
+    private final Optional<LogMaintenanceThread> keeper;
+    private final Optional<SnapshotManifest> published;
+    private volatile StoreIdentity identity;
+
+    private DiskReplicaStore(
+            Disk disk,
+            Path folder,
+            Closeable lock,
+            StoreIdentity identity,
+            HardStateFile hardState,
+            SegmentedLog log,
+            Optional<SnapshotManifest> published,
+            boolean attended) {
+        this.disk = disk;
+        this.folder = folder;
+        this.lock = lock;
+        this.identity = identity;
+        this.hardState = hardState;
+        this.log = log;
+        this.published = published;
+        log.onFailed(this::recordThatMoreMayBeLost);
+        this.keeper = attended ? Optional.of(LogMaintenanceThread.start(log, folder)) : Optional.empty();
+    }
+
+    /**
+     * Opens the store in the directory, or creates one if the directory is empty. Starts a background thread that
+     * preallocates log space and records how far the log is durable.
+     *
+     * @param uuids generates random UUIDs
+     * @throws Disk.StoreLockedException if another replica is using the directory
+     * @throws CorruptStoreException if the store is too corrupt to start
+     */
+    public static DiskReplicaStore open(Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids)
+            throws IOException {
+        return open(disk, folder, config, uuids, true);
+    }
+
+    /**
+     * Like {@link #open}, but without the background thread. The caller, such as the simulator, calls
+     * {@link #maintain}.
+     */
+    public static DiskReplicaStore openStepped(
+            Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids) throws IOException {
+        return open(disk, folder, config, uuids, false);
+    }
+
+    private static DiskReplicaStore open(
+            Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids, boolean attended)
+            throws IOException {
+        disk.createDirectories(folder);
+        Closeable lock = disk.lock(folder);
+        try {
+            FileNameDigitMigration.restore(disk, folder);
+            SegmentedLog.LogDirectory files = new SegmentedLog.LogDirectory(
+                    disk,
+                    folder,
+                    config.segmentBytes(),
+                    () -> uuids.get().getLeastSignificantBits(),
+                    new SpareSegmentPool(disk, folder, config.segmentBytes()));
+            Optional<StoreIdentity> identity = StoreIdentity.load(disk, folder);
+            if (identity.isEmpty()) {
+                return create(files, lock, uuids.get(), attended);
+            }
+            // The previous process may have created or renamed files without an fsync of the directory. A power failure
+            // would undo those changes.
+            disk.syncDirectory(folder);
+            HardStateFile hardState = HardStateFile.open(disk, folder);
+            IncomingSnapshot.deleteDirectory(disk, folder.resolve(OutgoingSnapshot.FOLDER));
+            IncomingSnapshot.deleteDirectory(disk, folder.resolve(ReplacementSegment.FOLDER));
+            Optional<SnapshotManifest> published = IncomingSnapshot.recover(disk, folder);
+            // If a snapshot installation was interrupted and the snapshot replaces the log, start a new log after it.
+            // No entry is lost, because none is appended during an installation.
+            SegmentedLog log = published.isPresent() && !IncomingSnapshot.keepsLog(disk, folder)
+                    ? SegmentedLog.createAfter(
+                            files,
+                            published.get().index(),
+                            published.get().term(),
+                            SegmentHeader.PreviousSegment.NONE,
+                            published.get().config())
+                    : SegmentedLog.open(files, published);
+            if (hardState.unsyncedSince().isPresent() && !disk.bootId().equals(hardState.unsyncedSince())) {
+                // The machine has restarted, so unsynced entries that were acknowledged may be lost (D3).
+                hardState.save(hardState.state().withUnknownEnd());
+            }
+            if (hardState.unsyncedSince().isPresent()) {
+                hardState.unsyncedSince(Optional.empty()); // Opening the log has fsynced its contents.
+            }
+            DiskReplicaStore store =
+                    new DiskReplicaStore(disk, folder, lock, identity.get(), hardState, log, published, attended);
+            store.finishAdoption();
+            store.initialMembership().ifPresent(log::addInitialMembership);
+            return store;
+        } catch (IOException | RuntimeException e) {
+            lock.close();
+            throw e;
+        }
+    }
+
+    /** Creates a new store. The identity file is written last, so an interrupted creation is simply repeated. */
+    private static DiskReplicaStore create(
+            SegmentedLog.LogDirectory files, Closeable lock, UUID storeUuid, boolean attended) throws IOException {
+        Disk disk = files.disk();
+        Path folder = files.folder();
+        for (String name : disk.list(folder)) {
+            if (LogSegment.firstIndex(name).filter(first -> first != 1).isPresent()
+                    || name.endsWith(LogSegment.INDEX_SUFFIX)
+                    || name.endsWith(SpareSegmentPool.SUFFIX)) {
+                throw new CorruptStoreException(
+                        folder.resolve(StoreIdentity.NAME)
+                                + " is missing, but the directory contains a log: restore the file, or use an empty directory.");
+            }
+        }
+        Path first = folder.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
+        if (disk.exists(first)) {
+            try (Disk.DiskFile file = disk.open(first, false)) {
+                if (file.sizeBytes() > SegmentHeader.BYTES) {
+                    throw new CorruptStoreException(
+                            folder.resolve(StoreIdentity.NAME)
+                                    + " is missing, but the directory contains a log: restore the file, or use an empty directory.");
+                }
+            }
+            disk.delete(first);
+        }
+        HardStateFile hardState = HardStateFile.create(disk, folder);
+        SegmentedLog log = SegmentedLog.create(files);
+        StoreIdentity identity = new StoreIdentity(storeUuid, Optional.empty(), 0);
+        identity.save(disk, folder);
+        return new DiskReplicaStore(disk, folder, lock, identity, hardState, log, Optional.empty(), attended);
+    }
+
+    @Override
+    public UUID storeUuid() {
+        return identity.storeUuid();
+    }
+
+    @Override
+    public Optional<UUID> groupUuid() {
+        return identity.adoption().map(a -> a.membership().groupUuid());
+    }
+
+    @Override
+    public Optional<Membership> initialMembership() {
+        return identity.adoption().map(JoinedGroup::membership);
+    }
+
+    /** Returns the latest membership in the log on disk, whether committed or not. May be called from any thread. */
+    public Optional<Membership> membership() {
+        List<IndexedMembership> configs = log.configs();
+        return configs.isEmpty()
+                ? Optional.empty()
+                : Optional.of(configs.get(configs.size() - 1).membership());
+    }
+
+    /** Returns the display name that the group had when this store joined it. */
+    public Optional<String> groupName() {
+        return identity.adoption().map(JoinedGroup::groupName);
+    }
+
+    @Override
+    public HardState hardState() {
+        return hardState.state();
+    }
+
+    @Override
+    public void saveHardState(HardState state) throws IOException {
+        log.requireSound();
+        try {
+            hardState.save(state);
+        } catch (IOException e) {
+            // It is unknown whether the vote is on disk, so the replica must stop (R2).
+            throw log.fail(e);
+        }
+    }
+
+    @Override
+    public void allowUnsynced(boolean allowed) throws IOException {
+        try {
+            if (!allowed) {
+                log.sync();
+            }
+            // Without a boot ID, every restart of the replica counts as a restart of the machine.
+            hardState.unsyncedSince(allowed ? Optional.of(disk.bootId().orElse(NO_BOOT)) : Optional.empty());
+        } catch (IOException e) {
+            throw log.fail(e);
+        }
+    }
+
+    /**
+     * Records, on a best-effort basis, that unsynced entries may be lost. After a failed fsync, the page cache may drop
+     * data that never reached the disk, even though the boot ID stays the same.
+     */
+    private void recordThatMoreMayBeLost() {
+        if (hardState.unsyncedSince().isEmpty()) {
+            return;
+        }
+        try {
+            hardState.unsyncedSince(Optional.of(NO_BOOT));
+        } catch (IOException e) {
+            logger.error("cannot record that unsynced entries may be lost: replace this replica folder={}", folder, e);
+        }
+    }
+
+    @Override
+    public RaftLog log() {
+        return log;
+    }
+
+    @Override
+    public RestoredRaftState restored(long appliedIndex) throws IOException {
+        log.markLostUpTo(appliedIndex, "applied by the state machine, but not in the log");
+        // Update the membership backup file only now that the end of the log is known. Until now, the file was needed
+        // for the memberships of lost entries.
+        log.recordMemberships();
+        List<TermStart> terms = log.terms();
+        return new RestoredRaftState(
+                hardState.state(),
+                log.configs(),
+                log.firstIndex(),
+                log.lastIndex(),
+                terms,
+                appliedIndex,
+                log.damage().isEmpty());
+    }
+
+    @Override
+    public long recoveryEpoch() {
+        return identity.recoveryEpoch();
+    }
+
+    /**
+     * Durably sets a new recovery epoch after a forced recovery. Replicas of an older epoch can no longer communicate
+     * with this one. Only for offline use.
+     */
+    public void beginEpoch(long recoveryEpoch) throws IOException {
+        if (recoveryEpoch <= identity.recoveryEpoch()) {
+            throw new IllegalArgumentException(
+                    "recovery epoch " + recoveryEpoch + " after " + identity.recoveryEpoch());
+        }
+        StoreIdentity recovered = new StoreIdentity(identity.storeUuid(), identity.adoption(), recoveryEpoch);
+        recovered.save(disk, folder);
+        identity = recovered;
+    }
+
+    @Override
+    public void adopt(String groupName, Membership membership) throws IOException {
+        adopt(groupName, membership, 0);
+    }
+
+    @Override
+    public void adopt(String groupName, Membership membership, long recoveryEpoch) throws IOException {
+        JoinedGroup adoption = new JoinedGroup(groupName, membership);
+        if (identity.adoption().isPresent()) {
+            JoinedGroup before = identity.adoption().get();
+            if (!before.membership().equals(membership)) {
+                throw new IllegalStateException("store " + identity.storeUuid() + " already belongs to group "
+                        + before.membership().groupUuid() + " (" + before.groupName() + ")");
+            }
+            return;
+        }
+        if (log.lastIndex() > 0) {
+            throw new IllegalStateException("store " + identity.storeUuid() + " already holds entries of a group");
+        }
+        StoreIdentity adopted = new StoreIdentity(identity.storeUuid(), Optional.of(adoption), recoveryEpoch);
+        adopted.save(disk, folder);
+        identity = adopted;
+        finishAdoption();
+    }
+
+    /** Writes entry 1 from the membership in the identity file if the log is still empty, also after a crash. */
+    private void finishAdoption() throws IOException {
+        if (identity.adoption().isEmpty() || log.lastIndex() > 0) {
+            return;
+        }
+        ByteBuffer payload = identity.adoption().get().membership().encode();
+        log.append(List.of(LogEntry.of(1, 0, EntryType.CONFIG, payload)));
+        log.sync();
+    }
+
+    @Override
+    public Optional<SnapshotManifest> publishedSnapshot() {
+        return published;
+    }
+
+    @Override
+    public Path snapshotDirectory() {
+        return folder.resolve(IncomingSnapshot.FOLDER);
+    }
+
+    @Override
+    public IncomingSnapshot receiveSnapshot(SnapshotManifest manifest) throws IOException {
+        return IncomingSnapshot.begin(disk, folder, manifest);
+    }
+
+    @Override
+    public void resetLog(SnapshotManifest snapshot) throws IOException {
+        log.resetAfter(snapshot.index(), snapshot.term(), snapshot.config());
+    }
+
+    @Override
+    public void keepLog(SnapshotManifest snapshot) throws IOException {
+        log.mergeMembership(snapshot);
+    }
+
+    @Override
+    public void discardSnapshot() throws IOException {
+        IncomingSnapshot.discard(disk, folder);
+    }
+
+    @Override
+    public ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException {
+        return log.beginPatch(range, prevTerm);
+    }
+
+    @Override
+    public boolean insert(ReplacementSegment patch) throws IOException {
+        return log.insert(patch);
+    }
+
+    @Override
+    public void sealCorrupt() throws IOException {
+        log.sealCorrupt();
+    }
+
+    @Override
+    public LogVerifier beginCheck() {
+        return new LogVerifier(log);
+    }
+
+    @Override
+    public List<String> repairMetadata(List<String> indexes) throws IOException {
+        List<String> renewed = new ArrayList<>(log.rewriteIndexes(indexes));
+        if (!identity.matchesFile(disk, folder)) {
+            identity.save(disk, folder);
+            renewed.add(StoreIdentity.NAME);
+        }
+        try {
+            if (hardState.repairIfCorrupt()) {
+                renewed.add(HardStateFile.NAME);
+            }
+        } catch (IOException e) {
+            throw log.fail(e);
+        }
+        if (log.repairMark()) {
+            renewed.add(DurableLogEndMark.NAME);
+        }
+        if (log.repairMemberships()) {
+            renewed.add(MembershipFile.NAME);
+        }
+        return renewed;
+    }
+
+    @Override
+    public Path checkpointDirectory() throws IOException {
+        Path checkpoint = folder.resolve(OutgoingSnapshot.FOLDER);
+        IncomingSnapshot.deleteDirectory(disk, checkpoint);
+        return checkpoint;
+    }
+
+    @Override
+    public OutgoingSnapshot offerSnapshot(long index) throws IOException {
+        if (index < log.firstIndex() - 1 || index > log.lastIndex()) {
+            throw new IOException("the log does not know the term of index " + index + " of the snapshot");
+        }
+        Optional<IndexedMembership> config = LogRecovery.configBefore(index + 1, log.configs());
+        return OutgoingSnapshot.of(disk, folder.resolve(OutgoingSnapshot.FOLDER), index, log.termAt(index), config);
+    }
+
+    /**
+     * Runs one step of the background thread's work: records how far the log is durable, preallocates one chunk of the
+     * active segment, and shrinks a trimmed segment file that is not needed for reuse. Must not run concurrently with
+     * writes.
+     */
+    public void maintain() throws IOException {
+        if (!log.markSaved()) {
+            log.saveMark();
+        }
+        log.prepareSpace();
+    }
+
+    @Override
+    public void close() throws IOException {
+        keeper.ifPresent(LogMaintenanceThread::close);
+        try (lock;
+                hardState;
+                log) {
+            // The resources are closed in reverse order, the lock last, even after a failure.
+            if (hardState.unsyncedSince().isPresent() && log.isHealthy()) {
+                allowUnsynced(false);
+            }
+        }
+    }
+}

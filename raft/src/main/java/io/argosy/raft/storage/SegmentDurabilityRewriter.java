@@ -1,0 +1,96 @@
+package io.argosy.raft.storage;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rewrites a range of a segment with its current bytes, to make sure that it is durable. A power loss during the
+ * rewrite could destroy a sector that was durable, so the bytes are first saved to a separate file, from which the next
+ * startup finishes the rewrite. That copy never becomes stale, because segments are not modified in place. The layout
+ * is in {@code package-info}.
+ */
+final class SegmentDurabilityRewriter {
+
+    private static final Logger log = LoggerFactory.getLogger(SegmentDurabilityRewriter.class);
+
+    static final String NAME = "rewrite";
+    private static final int MAGIC = 0x41524757;
+    private static final int HEAD_BYTES = 24;
+    /** The maximum bytes that are copied and rewritten in one step. */
+    private static final int BYTES_MAX = 1 << 20;
+
+    private SegmentDurabilityRewriter() {}
+
+    /** Rewrites the byte range, which is durable on return. */
+    static void run(Disk disk, Path folder, Disk.DiskFile file, long epoch, long from, long to) throws IOException {
+        ByteBuffer aside = ByteBuffer.allocate(HEAD_BYTES + (int) Math.min(BYTES_MAX, Math.max(0, to - from)) + 4);
+        long at = from;
+        while (at < to) {
+            int wanted = (int) Math.min(BYTES_MAX, to - at);
+            aside.clear().position(HEAD_BYTES).limit(HEAD_BYTES + wanted);
+            // The read may be short, because the padding after the last record may be missing.
+            int count = file.readFully(aside, at);
+            if (count == 0) {
+                break;
+            }
+            aside.clear().putInt(MAGIC).putLong(epoch).putLong(at).putInt(count).position(HEAD_BYTES + count);
+            aside.putInt(Checksums.of(aside, 0, aside.position())).flip();
+            saveCopy(disk, folder, aside);
+            write(file, aside, at, count);
+            at += count;
+        }
+        file.force();
+        disk.delete(folder.resolve(NAME));
+    }
+
+    private static void saveCopy(Disk disk, Path folder, ByteBuffer bytes) throws IOException {
+        try {
+            AtomicFile.replace(disk, folder, NAME, bytes);
+        } catch (DiskFullException e) {
+            // Rewrite without a backup copy, because a full disk must not prevent startup (R35).
+            log.warn("no space for a temporary copy of the end of the log, rewriting it in place folder={}", folder);
+        }
+    }
+
+    private static void write(Disk.DiskFile file, ByteBuffer aside, long at, int count) throws IOException {
+        ByteBuffer bytes = aside.duplicate().position(HEAD_BYTES).limit(HEAD_BYTES + count);
+        file.write(new ByteBuffer[] {bytes}, 1, at);
+        file.force();
+    }
+
+    /**
+     * Returns the saved copy of an interrupted rewrite. Call {@link #finish} for each segment, then {@link #discard}.
+     */
+    static Optional<ByteBuffer> interrupted(Disk disk, Path folder) throws IOException {
+        Path path = folder.resolve(NAME);
+        if (!disk.exists(path)) {
+            return Optional.empty();
+        }
+        ByteBuffer found = AtomicFile.load(disk, path);
+        int end = found.remaining() - 4;
+        boolean whole = end > HEAD_BYTES
+                && found.getInt(end) == Checksums.of(found, 0, end)
+                && found.getInt(0) == MAGIC
+                && found.getInt(20) == end - HEAD_BYTES;
+        return whole ? Optional.of(found) : Optional.empty();
+    }
+
+    /** Completes the interrupted rewrite if it belongs to the segment with this epoch. */
+    static void finish(ByteBuffer interrupted, Disk.DiskFile file, long epoch) throws IOException {
+        long at = interrupted.getLong(12);
+        int count = interrupted.getInt(20);
+        if (interrupted.getLong(4) == epoch && at + count <= file.sizeBytes()) {
+            write(file, interrupted, at, count);
+            log.info("completed an interrupted rewrite of the end of the log position={} bytes={}", at, count);
+        }
+    }
+
+    static void discard(Disk disk, Path folder) throws IOException {
+        disk.delete(folder.resolve(NAME));
+        disk.delete(folder.resolve(NAME + AtomicFile.TEMP_SUFFIX));
+    }
+}

@@ -1,0 +1,213 @@
+package io.argosy.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("R62")
+class MajorityWallClockTest {
+
+    private static final long HOUR = 3_600_000;
+    private static final long DAY = 24 * HOUR;
+
+    /** The right time. */
+    private long now = 1_000_000_000;
+
+    private long nanos = -50;
+    private long ownAhead;
+    private MajorityWallClock clock = made();
+
+    /** How far the clocks of the others that answer are ahead. */
+    private final Map<Integer, Long> others = new HashMap<>();
+
+    private MajorityWallClock made() {
+        return new MajorityWallClock(() -> Instant.ofEpochMilli(now + ownAhead), () -> nanos);
+    }
+
+    /** In steps of a second, as replicas ask each other. */
+    private void pass(long millis) {
+        for (long left = millis; left > 0; left -= 1_000) {
+            now += Math.min(left, 1_000);
+            nanos += TimeUnit.MILLISECONDS.toNanos(Math.min(left, 1_000));
+            clock.compare();
+            ask();
+        }
+    }
+
+    private void ask() {
+        others.forEach((id, ahead) -> clock.recordSample(new ReplicaId(id), now + ahead, nanos, nanos));
+    }
+
+    @Test
+    void timeThatPassesCountsAtOnceAndNoClockSeemsWrong() {
+        others.putAll(Map.of(2, 0L, 3, 0L));
+
+        clock.advance(Duration.ofMillis(DAY));
+        assertThat(clock.millis()).isEqualTo(now + DAY);
+        pass(40_000);
+
+        assertThat(clock.millis()).isEqualTo(now + DAY);
+        assertThat(clock.ownMillis()).isEqualTo(now);
+        assertThat(clock.skew().isWrong()).isFalse();
+    }
+
+    @Test
+    void aloneAJumpThatIsTakenBackIsNotSeen() {
+        for (long jump : new long[] {HOUR, -HOUR}) {
+            pass(10);
+            ownAhead = jump;
+            assertThat(clock.millis()).isBetween(now - 1, now);
+            pass(20_000);
+            assertThat(clock.millis()).isBetween(now - 1, now);
+            ownAhead = 0;
+            assertThat(clock.instant()).isEqualTo(Instant.ofEpochMilli(now));
+        }
+    }
+
+    @Test
+    void aloneAClockThatWasSetIsFollowedAfterHalfAMinute() {
+        ownAhead = HOUR;
+        assertThat(clock.millis()).isEqualTo(now);
+        pass(30_000);
+        assertThat(clock.millis()).isEqualTo(now + HOUR);
+        pass(5);
+        assertThat(clock.millis()).isEqualTo(now + HOUR);
+        assertThat(clock.isWrong()).isFalse();
+    }
+
+    @Test
+    void smallCorrectionsAreFollowedAtOnce() {
+        others.putAll(Map.of(2, 0L, 3, 0L));
+        for (int i = 0; i < 10; i++) {
+            pass(1_000);
+            ownAhead -= 400;
+            assertThat(clock.millis()).isEqualTo(now + ownAhead);
+        }
+    }
+
+    @Test
+    void amongThreeTheOwnWrongClockChangesNothing() {
+        others.putAll(Map.of(2, 0L, 3, 20L));
+        for (long ahead : new long[] {DAY, -DAY, HOUR, 6_000}) {
+            pass(2_000);
+            ownAhead = ahead;
+            for (int minute = 0; minute < 5; minute++) {
+                assertThat(clock.millis()).isBetween(now, now + 20);
+                pass(60_000);
+            }
+            assertThat(clock.isWrong()).isTrue();
+            assertThat(clock.skew().aheadMillis()).isBetween(ahead - 20, ahead);
+            ownAhead = 0;
+            pass(1_000);
+            assertThat(clock.millis()).isEqualTo(now);
+            assertThat(clock.isWrong()).isFalse();
+        }
+    }
+
+    @Test
+    void amongThreeAnotherWrongClockChangesNothing() {
+        others.putAll(Map.of(2, DAY, 3, -3L));
+        pass(120_000);
+        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.skew().isWrong()).isFalse();
+    }
+
+    /** The machine was off, and its clock ran down; the first answers come before it can lead. */
+    @Test
+    void aClockThatIsWrongAtTheStartNeverCounts() {
+        ownAhead = DAY;
+        clock = made();
+        others.putAll(Map.of(2, 0L, 3, 0L));
+        ask();
+        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.isWrong()).isTrue();
+    }
+
+    /**
+     * Which of the two clocks is wrong can't be known: the time goes on, both replicas report it, and this one may
+     * lead.
+     */
+    @Test
+    void withTwoLeftTheTimeGoesOn() {
+        others.putAll(Map.of(2, 0L, 3, 0L));
+        pass(1_000);
+        ownAhead = DAY;
+        pass(10_000);
+        others.remove(3);
+        pass(120_000);
+        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(DAY, 2));
+        assertThat(clock.isWrong()).isFalse();
+
+        ownAhead = 0;
+        others.put(2, DAY);
+        pass(120_000);
+        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(-DAY, 2));
+
+        others.clear();
+        pass(120_000);
+        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.skew().isWrong()).isFalse();
+    }
+
+    /** The log remembers when the group was last at work. */
+    @Test
+    void ofTwoThatStartWithDifferentClocksTheLikelierOneCounts() {
+        for (long ahead : new long[] {DAY, -DAY}) {
+            ownAhead = ahead;
+            clock = made();
+            clock.remember(now - HOUR);
+            others.put(2, 0L);
+            pass(60_000);
+            assertThat(clock.millis()).isEqualTo(now);
+            assertThat(clock.skew().isWrong()).isTrue();
+        }
+    }
+
+    /** While a group is upgraded, the others' clocks are heard one after the other, and late. */
+    @Test
+    void whatTheLogRememberedAtTheStartIsOldNewsLater() {
+        clock = made();
+        clock.remember(now - HOUR);
+        pass(10 * HOUR);
+        others.put(2, -HOUR);
+        pass(60_000);
+        assertThat(clock.millis()).isEqualTo(now);
+    }
+
+    /** The steady clock stands still while a machine is suspended, the time of day does not. */
+    @Test
+    void afterAllWereSuspendedTheGroupFollowsItsClocksAtOnce() {
+        others.putAll(Map.of(2, 0L, 3, 0L));
+        pass(1_000);
+        now += 8 * HOUR;
+        pass(1_000);
+        assertThat(clock.millis()).isEqualTo(now);
+    }
+
+    @Test
+    void whatTookLongSaysNothing() {
+        clock.recordSample(new ReplicaId(2), now + DAY, nanos, nanos + TimeUnit.SECONDS.toNanos(2));
+        assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(0, 1));
+    }
+
+    @Test
+    void aClockAtTheLimitDoesNotMakeTheTimeJumpToAndFro() {
+        others.putAll(Map.of(2, 0L, 3, 0L));
+        ownAhead = MajorityWallClock.WRONG_MILLIS + 1;
+        pass(31_000);
+        long before = clock.millis() - now;
+        for (int i = 0; i < 20; i++) {
+            ownAhead = MajorityWallClock.WRONG_MILLIS + (i % 2 == 0 ? -300 : 300);
+            pass(1_000);
+            assertThat(clock.millis() - now).isEqualTo(before);
+        }
+    }
+}

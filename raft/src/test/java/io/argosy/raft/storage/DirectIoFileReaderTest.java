@@ -1,0 +1,84 @@
+package io.argosy.raft.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DirectIoFileReaderTest {
+
+    private static final int ROOM_BYTES = 1 << 16;
+    private static final int PIECE = 1 << 20;
+
+    private final byte[] content = new byte[(1 << 20) + 123];
+    private final Random random = new Random(1);
+    private boolean inMemory;
+    private DirectIoFileReader reads;
+
+    @BeforeEach
+    void open(@TempDir Path folder) throws IOException {
+        random.nextBytes(content);
+        Path file = Files.write(folder.resolve("file"), content);
+        reads = new DirectIoFileReader(file, DirectIoFileReader.buffers(ROOM_BYTES), position -> inMemory);
+        assumeTrue(reads.shouldBypass(0, 1), "the file system reads through the page cache only");
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        reads.close();
+    }
+
+    @Test
+    void readsWhatIsThereWhereverItBegins() throws IOException {
+        for (int i = 0; i < 200; i++) {
+            int from = random.nextInt(content.length);
+            int bytes = 1 + random.nextInt(3 * ROOM_BYTES);
+            ByteBuffer target = ByteBuffer.allocate(bytes);
+
+            int there = Math.min(bytes, content.length - from);
+            assertThat(reads.readFully(target, from)).isEqualTo(there);
+            assertThat(Arrays.mismatch(target.array(), 0, there, content, from, from + there))
+                    .as("first wrong byte from %s on", from)
+                    .isNegative();
+        }
+        assertThat(reads.read(ByteBuffer.allocate(1), content.length)).isNegative();
+        assertThat(reads.read(ByteBuffer.allocate(1), 10L * content.length)).isNegative();
+    }
+
+    @Test
+    void whatIsInMemoryIsReadFromThereUntilItMayHaveLeft() throws IOException {
+        long part = 7 * DirectIoFileReader.PART_BYTES;
+        inMemory = true;
+        assertThat(reads.shouldBypass(part, PIECE)).isFalse();
+        inMemory = false;
+        for (long at = PIECE; at < DirectIoFileReader.PART_BYTES; at += PIECE) {
+            assertThat(reads.shouldBypass(part + at, PIECE)).isFalse();
+        }
+
+        assertThat(reads.shouldBypass(part, PIECE)).isTrue();
+    }
+
+    @Test
+    void aSecondReaderBringsItIntoMemory() throws IOException {
+        long part = 7 * DirectIoFileReader.PART_BYTES;
+        for (long at = 0; at < DirectIoFileReader.PART_BYTES; at += PIECE) {
+            assertThat(reads.shouldBypass(part + at, PIECE)).isTrue();
+        }
+        for (long again = 0; again < DirectIoFileReader.PART_BYTES / 2; again += PIECE) {
+            reads.shouldBypass(part, PIECE);
+        }
+
+        assertThat(reads.shouldBypass(part, PIECE)).isFalse();
+        assertThat(reads.shouldBypass(part + DirectIoFileReader.PART_BYTES, PIECE))
+                .isTrue();
+    }
+}

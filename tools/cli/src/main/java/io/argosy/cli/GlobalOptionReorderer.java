@@ -1,0 +1,109 @@
+package io.argosy.cli;
+
+import io.argosy.cli.connection.ClusterClientCommand;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Stack;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/**
+ * Accepts the output, connection, login and TLS options in any position, as in {@code argosy -o json topic list}.
+ * Before parsing, each such option that precedes the last word of the command's name moves to the command that declares
+ * it.
+ */
+final class GlobalOptionReorderer implements IParameterPreprocessor {
+
+    /**
+     * Holds the option definitions lazily, so that a command line without leading options does not pay for the
+     * reflection.
+     */
+    private static final class OptionSpecHolder {
+        static final CommandSpec SPEC = CommandSpec.forAnnotatedObject(new ClusterClientCommand() {});
+    }
+
+    /** The options that all commands that contact a cluster share. */
+    static List<OptionSpec> all() {
+        return OptionSpecHolder.SPEC.options().stream()
+                .filter(option -> !option.usageHelp() && !option.versionHelp())
+                .toList();
+    }
+
+    /** Returns the words that follow the leading global options and their values. */
+    static List<String> skip(List<String> words) {
+        int at = 0;
+        while (at < words.size() && find(words.get(at)).isPresent()) {
+            at += length(words.get(at));
+        }
+        return words.subList(Math.min(at, words.size()), words.size());
+    }
+
+    /** Recognizes {@code --output}, {@code --output=json} and {@code -ojson}. */
+    private static Optional<OptionSpec> find(String word) {
+        if (!word.startsWith("-") || word.length() < 2) {
+            return Optional.empty();
+        }
+        String name = word.startsWith("--") ? word.split("=", 2)[0] : word.substring(0, 2);
+        return all().stream()
+                .filter(option -> List.of(option.names()).contains(name))
+                .findFirst();
+    }
+
+    /** The number of words that the option and its value occupy. */
+    private static int length(String word) {
+        OptionSpec option = find(word).orElseThrow();
+        return option.arity().min() == 1 && List.of(option.names()).contains(word) ? 2 : 1;
+    }
+
+    @Override
+    @SuppressWarnings("JdkObsolete") // The interface requires a Stack.
+    public boolean preprocess(Stack<String> args, CommandSpec root, @Nullable ArgSpec arg, Map<String, Object> info) {
+        List<String> words = new ArrayList<>(args);
+        Collections.reverse(words);
+        List<String> reordered = reorder(root, words);
+        Collections.reverse(reordered);
+        args.clear();
+        args.addAll(reordered);
+        return false;
+    }
+
+    private static List<String> reorder(CommandSpec root, List<String> words) {
+        List<String> rootOptions = new ArrayList<>();
+        List<String> name = new ArrayList<>();
+        List<String> commandOptions = new ArrayList<>();
+        CommandSpec command = root;
+        int at = 0;
+        while (at < words.size() && !command.subcommands().isEmpty()) {
+            String word = words.get(at);
+            CommandLine subcommand = command.subcommands().get(word);
+            Optional<OptionSpec> option = find(word);
+            if (subcommand != null) {
+                command = subcommand.getCommandSpec();
+                name.add(word);
+                at++;
+            } else if (option.isPresent() && at + length(word) <= words.size()) {
+                boolean ofRoot = root.findOption(option.get().longestName()) != null;
+                (ofRoot ? rootOptions : commandOptions).addAll(words.subList(at, at + length(word)));
+                at += length(word);
+            } else {
+                break;
+            }
+        }
+        List<String> reordered = new ArrayList<>(rootOptions);
+        reordered.addAll(name);
+        // Pass the options on only to a complete command. If the command name is incomplete or misspelled, the error
+        // must be about that name and not about the options.
+        if (command.subcommands().isEmpty()) {
+            reordered.addAll(commandOptions);
+        }
+        reordered.addAll(words.subList(at, words.size()));
+        return reordered;
+    }
+}

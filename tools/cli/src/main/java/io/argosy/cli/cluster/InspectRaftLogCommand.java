@@ -1,0 +1,423 @@
+package io.argosy.cli.cluster;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CopyPendingToStore;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.ExpirePendingOutcomes;
+import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
+import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.SetBrokerGroupStage;
+import io.argosy.broker.state.command.SettingsVersion;
+import io.argosy.broker.state.command.StoreConsumerFilters;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.command.UpdateConsumerMetadata;
+import io.argosy.broker.state.group.DeleteConsumerGroup;
+import io.argosy.broker.state.group.DeleteTopicProgress;
+import io.argosy.broker.state.message.ProtoMessageValidator;
+import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.output.OfflineCommand;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.raft.storage.SegmentDump;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchCursor;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code argosy log}: inspects the Raft log files of a replica. */
+@picocli.CommandLine.Command(
+        name = "log",
+        description = "Inspects the log files of a replica.",
+        subcommands = InspectRaftLogCommand.Dump.class,
+        footer = "argosy log dump /var/lib/argosy/data")
+public final class InspectRaftLogCommand extends ParentCommand {
+
+    /** {@code argosy log dump}: prints the entries of log segments, offline and read-only. */
+    @picocli.CommandLine.Command(
+            name = "dump",
+            description = {
+                "Prints the entries of one log segment, or of all segments in a directory. Works offline and changes"
+                        + " nothing.",
+                "Exits with code 5 if it finds corruption. With -o json, prints one object per line."
+            },
+            footer = "argosy log dump /var/lib/argosy/data --from 100 --to 200 --messages")
+    static final class Dump extends OfflineCommand implements Callable<Integer> {
+        private static final Pattern SEGMENT_NAME = Pattern.compile("(^|/)\\d{20}\\.log$");
+
+        @Parameters(paramLabel = "FILE", description = "Segment file (*.log), or the data directory of a replica")
+        private Path file = Path.of("");
+
+        @Option(names = "--from", paramLabel = "INDEX", description = "First log index to print (default: all)")
+        private long from;
+
+        @Option(names = "--to", paramLabel = "INDEX", description = "Last log index to print (default: all)")
+        private long to = Long.MAX_VALUE;
+
+        @Option(names = "--messages", description = "Also print the individual messages of each batch")
+        private boolean messages;
+
+        private boolean corrupt;
+        private long lastIndex;
+
+        @Override
+        public Integer call() {
+            List<Path> segments = segments();
+            CommandFailure.usageIf(segments.isEmpty(), "there is no segment (*.log) in " + file);
+            for (Path segment : segments) {
+                try {
+                    SegmentDump.read(new FileSystemDisk(), segment.toAbsolutePath(), item -> print(segment, item));
+                } catch (IOException e) {
+                    throw CommandFailure.failed("cannot read " + segment + ": " + e.getMessage());
+                }
+            }
+            if (lastIndex > 0 && from > lastIndex) {
+                common.note("nothing to print: the log ends at index " + lastIndex + ", but --from is " + from);
+            }
+            return corrupt ? CliExitCodes.PARTIAL : CliExitCodes.OK;
+        }
+
+        private List<Path> segments() {
+            if (!Files.isDirectory(file)) {
+                if (!Files.isReadable(file)) {
+                    throw CommandFailure.usage("cannot read " + file + "; specify a segment file or its directory");
+                }
+                return List.of(file);
+            }
+            try (Stream<Path> all = Files.walk(file, 3)) {
+                return all.filter(path -> SEGMENT_NAME.matcher(path.toString()).find())
+                        .sorted()
+                        .toList();
+            } catch (IOException e) {
+                throw CommandFailure.failed("cannot list " + file + ": " + e.getMessage());
+            }
+        }
+
+        private void print(Path segment, SegmentDump.DumpItem item) {
+            ObjectNode body = JsonDocuments.object().put("position", item.position());
+            if (item instanceof SegmentDump.FileHeader head) {
+                body.put("item", "segment")
+                        .put("file", segment.toString())
+                        .put("firstIndex", head.firstIndex())
+                        .put("prevTerm", head.prevTerm());
+                emit(body, segment + ": first index " + head.firstIndex() + ", term before " + head.prevTerm());
+            } else if (item instanceof SegmentDump.RecordHead) {
+                return; // The grouping of entries into disk records is of no interest to the reader.
+            } else if (item instanceof SegmentDump.Truncation cut) {
+                body.put("item", "truncation").put("fromIndex", cut.fromIndex());
+                emit(body, at(item) + "truncated: entries from " + cut.fromIndex() + " onward are discarded");
+            } else if (item instanceof SegmentDump.CorruptData bad) {
+                if (bad.position() == 0
+                        && !SEGMENT_NAME.matcher(segment.toString()).find()) {
+                    throw CommandFailure.usage(
+                            segment + " is not a segment file; specify a *.log file of the Raft log, or its directory");
+                }
+                corrupt = true;
+                body.put("item", "damage").put("detail", bad.detail());
+                emit(body, "!!" + at(item) + "CORRUPTION: " + bad.detail());
+            } else if (item instanceof SegmentDump.TrailingData) {
+                body.put("item", "rest");
+                emit(body, at(item) + "no valid record from here on: a torn write, or old contents of a reused file");
+            } else if (item instanceof SegmentDump.IntactEntry found) {
+                LogEntry entry = found.entry();
+                lastIndex = Math.max(lastIndex, entry.index());
+                if (entry.index() >= from && entry.index() <= to) {
+                    entry(body, entry, item);
+                }
+            } else {
+                throw new AssertionError(item);
+            }
+        }
+
+        private void entry(ObjectNode body, LogEntry entry, SegmentDump.DumpItem item) {
+            body.put("item", "entry")
+                    .put("index", entry.index())
+                    .put("term", entry.term())
+                    .put("type", entry.type().name())
+                    .put("payloadBytes", entry.payloadBytes());
+            String text;
+            try {
+                text = describe(body, entry);
+            } catch (IllegalArgumentException e) {
+                corrupt = true;
+                body.put("problem", e.getMessage());
+                text = "!! cannot be decoded: " + e.getMessage();
+            }
+            emit(body, at(item) + entry.index() + "@" + entry.term() + " " + entry.type() + " " + text);
+        }
+
+        private String describe(ObjectNode body, LogEntry entry) {
+            if (entry.type() == EntryType.NOOP) {
+                return "start of the term";
+            }
+            if (entry.type() == EntryType.CONFIG) {
+                String membership = Membership.decode(entry.payload()).toString();
+                body.put("membership", membership);
+                return membership;
+            }
+            ByteBuffer payload = entry.payload();
+            Command.Kind kind = Command.kindOf(payload);
+            Instant time = Instant.ofEpochMilli(Command.timestampMillisOf(payload));
+            body.put("command", kind.name()).put("time", time.toString());
+            String details = switch (kind) {
+                case PUBLISH -> publish(body, PublishBatch.of(payload));
+                case PUBLISH_COMPACT -> publish(body, CompactBatch.of(payload));
+                case PUBLISH_MULTI -> publish(body, PublishMultiQueue.decode(payload));
+                case CREATE_TOPIC -> {
+                    if (ExtendTopicToBrokerGroup.matches(payload)) {
+                        ExtendTopicToBrokerGroup spread = ExtendTopicToBrokerGroup.decode(payload);
+                        body.put("topic", spread.name());
+                        yield spread.name() + " " + spread.settings() + " readers="
+                                + spread.readers().size();
+                    }
+                    CreateTopic topic = CreateTopic.decode(payload);
+                    body.put("topic", topic.name())
+                            .put("queues", topic.queueCount())
+                            .put("retentionMillis", topic.retention().toMillis());
+                    yield topic.name() + " queues=" + topic.queueCount() + " retention="
+                            + Durations.format(topic.retention());
+                }
+                case DELETE_TOPIC -> {
+                    DeleteTopic topic = DeleteTopic.decode(payload);
+                    body.put("topic", topic.name());
+                    yield topic.name() + (topic.untilMillis() == 0 ? "" : " restorable for 24 hours");
+                }
+                case DELETED_TOPIC, DELETED_GROUP -> {
+                    RestoreOrPurgeDeleted after = RestoreOrPurgeDeleted.decode(payload);
+                    String resource = kind == Command.Kind.DELETED_TOPIC ? "topic" : "group";
+                    body.put(resource + "Id", after.id())
+                            .put("step", after.step().name());
+                    yield resource + "=" + after.id() + " " + after.step() + " " + after.name();
+                }
+                case TRIM_LOG -> {
+                    TrimLog trim = TrimLog.decode(payload);
+                    body.put("upToIndex", trim.upToIndex());
+                    yield "up to " + trim.upToIndex();
+                }
+                case CONSUME -> entry.payloadBytes() + " bytes of consumer offsets";
+                case CONFIGURE -> {
+                    if (SetBrokerGroupStage.matches(payload)) {
+                        String stage =
+                                SetBrokerGroupStage.decode(payload).stage().name();
+                        body.put("stage", stage);
+                        yield "broker group " + stage;
+                    }
+                    ConfigureTopic change = ConfigureTopic.decode(payload);
+                    body.put("topic", change.name());
+                    yield change.name() + " " + change.settings();
+                }
+                case RELEASE -> {
+                    ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
+                    if (release.cause() instanceof ConditionalEnqueue.AtomicSend together) {
+                        var places = body.putArray("places");
+                        together.targets()
+                                .forEach(place -> places.addObject()
+                                        .put("topicId", place.topicId())
+                                        .put("queueId", place.queueId())
+                                        .put("messages", place.count()));
+                        body.put("acknowledged", together.settled().size());
+                        yield "atomic send of " + release.messages().count() + " messages, for "
+                                + together.targets() + ", acknowledging "
+                                + together.settled().size();
+                    }
+                    if (release.cause().movedMessage().isEmpty()) {
+                        yield "due now: " + publish(body, release.messages());
+                    }
+                    ConditionalEnqueue.LeasedMessage cause =
+                            release.cause().movedMessage().get();
+                    body.put("consumerGroup", cause.group())
+                            .put("fromTopicId", cause.topicId())
+                            .put("fromQueueId", cause.queueId())
+                            .put("fromOffset", cause.offset());
+                    yield "dead letter of " + cause.group() + " from topic=" + cause.topicId() + " queue="
+                            + cause.queueId() + " offset=" + cause.offset() + " "
+                            + publish(body, release.messages());
+                }
+                case HOLD -> {
+                    StorePendingMessages hold = StorePendingMessages.decode(payload);
+                    yield untils(body, hold.conditions()) + publish(body, hold.messages());
+                }
+                case HOLD_COMPACT -> {
+                    StorePendingBatch hold = StorePendingBatch.decode(payload);
+                    yield untils(
+                                    body,
+                                    IntStream.range(0, hold.batch().count())
+                                            .mapToObj(hold::until)
+                                            .toList())
+                            + publish(body, hold.batch());
+                }
+                case RELEASE_COMPACT ->
+                    "due now: "
+                            + publish(body, ReleasePendingBatch.decode(payload).batch());
+                case WITHDRAW -> {
+                    long ticket = CancelPendingMessage.decode(payload).ticket();
+                    body.put("ofEntry", ticket >>> 16);
+                    yield "of entry " + (ticket >>> 16);
+                }
+                case FORGET -> {
+                    int count = ExpirePendingOutcomes.decode(payload).tickets().size();
+                    body.put("messages", count);
+                    yield "outcomes of " + count + " pending messages";
+                }
+                case KEEP -> {
+                    int count = CopyPendingToStore.decode(payload).count();
+                    body.put("messages", count);
+                    yield count + " pending messages moved to the state store";
+                }
+                case CONFIGURE_GROUP -> {
+                    ConfigureConsumerGroup change = ConfigureConsumerGroup.decode(payload);
+                    body.put("consumerGroup", change.name());
+                    yield change.name() + " " + change.settings();
+                }
+                case DELETE_GROUP -> {
+                    String group = DeleteConsumerGroup.decode(payload).name();
+                    body.put("consumerGroup", group);
+                    yield group;
+                }
+                case RECORD_CONSUMERS ->
+                    UpdateConsumerMetadata.decode(payload).changes().size() + " consumer records";
+                case FORGET_TOPIC -> {
+                    DeleteTopicProgress forget = DeleteTopicProgress.decode(payload);
+                    body.put("consumerGroup", forget.group()).put("topicId", forget.topicId());
+                    yield forget.group() + " topic=" + forget.topicId();
+                }
+                case KEEP_FILTERS -> {
+                    StoreConsumerFilters filters = StoreConsumerFilters.decode(payload);
+                    body.put("consumerGroup", filters.group()).put("topicId", filters.topicId());
+                    var list = body.putArray("filters");
+                    filters.filters().forEach(filter -> list.add(filter.expression()));
+                    yield filters.group() + " topic=" + filters.topicId() + " "
+                            + filters.filters().stream()
+                                    .map(RetainedFilter::expression)
+                                    .collect(Collectors.joining("; "));
+                }
+                case REPLACE_SETTINGS -> {
+                    SettingsVersion version =
+                            ReplaceClusterSettings.decode(payload).version();
+                    body.put("home", version.home()).put("version", version.version());
+                    yield "version=" + version.version() + " home=" + version.home();
+                }
+                case NOTE_CHANGE -> {
+                    long about = RecordAuditEvent.decode(payload).eventNumber();
+                    if (about == RecordAuditEvent.NEW) {
+                        yield "audit event for an operator's change";
+                    }
+                    body.put("change", about);
+                    yield "outcome of change " + about;
+                }
+                case RAISE_LEVEL -> {
+                    int level = RaiseFeatureLevel.decode(payload).level();
+                    body.put("level", level);
+                    yield "to " + level;
+                }
+            };
+            return kind + " " + time + " " + details;
+        }
+
+        private static String untils(ObjectNode body, List<PendingReleaseCondition> untils) {
+            var dues = body.putArray("due");
+            untils.forEach(until -> dues.add(Instant.ofEpochMilli(until.code()).toString()));
+            return untils.get(0) instanceof PendingReleaseCondition.Time due
+                    ? "from " + Instant.ofEpochMilli(due.millis()) + " on: "
+                    : "once its transaction is committed: ";
+        }
+
+        private String publish(ObjectNode body, PublishMultiQueue multi) {
+            var batches = body.putArray("batches");
+            StringBuilder text = new StringBuilder("batches=" + multi.batches().size());
+            for (CompactBatch batch : multi.batches()) {
+                text.append(System.lineSeparator()).append("  ").append(publish(batches.addObject(), batch));
+            }
+            return text.toString();
+        }
+
+        private String publish(ObjectNode body, CompactBatch batch) {
+            body.put("topicId", batch.topicId())
+                    .put("queueId", batch.queueId())
+                    .put("count", batch.count())
+                    .put("producer", Long.toHexString(batch.producer()))
+                    .put("sequence", batch.sequence())
+                    .put("codec", batch.codec().name());
+            StringBuilder text = new StringBuilder("topic=" + batch.topicId() + " queue=" + batch.queueId()
+                    + " messages=" + batch.count() + " producer=" + Long.toHexString(batch.producer()) + " sequence="
+                    + batch.sequence());
+            if (messages) {
+                var list = body.putArray("messages");
+                CompactBatchCursor cursor = batch.cursor();
+                while (cursor.next()) {
+                    String id = batch.messageId(cursor.ordinal());
+                    list.addObject().put("messageId", id).put("bodyBytes", cursor.bodyLength());
+                    text.append(line(id, cursor.bodyLength()));
+                }
+            }
+            return text.toString();
+        }
+
+        private String publish(ObjectNode body, PublishBatch batch) {
+            body.put("topicId", batch.topicId()).put("queueId", batch.queueId()).put("count", batch.count());
+            StringBuilder text = new StringBuilder(
+                    "topic=" + batch.topicId() + " queue=" + batch.queueId() + " messages=" + batch.count());
+            if (messages) {
+                var list = body.putArray("messages");
+                ProtoMessageValidator scan = new ProtoMessageValidator();
+                for (int i = 0; i < batch.count(); i++) {
+                    if (!scan.scan(batch.message(i))) {
+                        throw new IllegalArgumentException("message " + i + ": " + scan.problem());
+                    }
+                    ObjectNode message = list.addObject()
+                            .put("messageId", scan.messageId())
+                            .put("topic", scan.topic())
+                            .put("bodyBytes", scan.bodyLength());
+                    scan.tag().ifPresent(tag -> message.put("tag", tag));
+                    text.append(line(scan.messageId() + " topic=" + scan.topic(), scan.bodyLength()));
+                }
+            }
+            return text.toString();
+        }
+
+        private static String line(String message, int bodyBytes) {
+            return System.lineSeparator() + "      " + message + " body=" + bodyBytes + " bytes";
+        }
+
+        private static String at(SegmentDump.DumpItem item) {
+            return TextFormatting.format("%12d  ", item.position());
+        }
+
+        private void emit(ObjectNode body, String line) {
+            common.output().item("LogItem", body, () -> line + System.lineSeparator());
+        }
+    }
+}

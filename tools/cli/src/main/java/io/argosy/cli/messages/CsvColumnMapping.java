@@ -1,0 +1,187 @@
+package io.argosy.cli.messages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.cli.messages.InputLineReader.Line;
+import io.argosy.client.Message;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The input format of {@code produce --columns}: a CSV file whose header row maps columns to message fields. */
+final class CsvColumnMapping implements LineToMessageParser {
+
+    /** The maximum number of lines before the header row, such as a title or a spreadsheet directive. */
+    private static final int LINES_BEFORE_MAX = 20;
+
+    private static final int SHOWN_CHARACTERS_MAX = 200;
+
+    private static final Pattern BLANKS = Pattern.compile("[\\s\\p{Z}\\uFEFF]+");
+
+    /** The message fields that {@code --columns} can map to a column. */
+    enum MessageField {
+        KEY,
+        GROUP,
+        TAG,
+        BODY;
+
+        String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private final char separator;
+    private final boolean blankAfterSeparator;
+    private final long titleLine;
+    private final List<String> titles;
+    private final Map<MessageField, Integer> places = new EnumMap<>(MessageField.class);
+
+    private CsvColumnMapping(char separator, Line titleRow, List<String> titles, Map<MessageField, String> wanted) {
+        String text = new String(titleRow.bytes(), UTF_8);
+        this.separator = separator;
+        this.blankAfterSeparator =
+                titles.size() > 1 && text.split(separator + " ", -1).length == text.split(separator + "", -1).length;
+        this.titleLine = titleRow.number();
+        this.titles = titles;
+        wanted.forEach((part, title) -> {
+            CommandFailure.usageIf(
+                    titles.indexOf(title) != titles.lastIndexOf(title),
+                    "line " + titleLine + " has the header '" + title + "' twice: rename one of the columns");
+            places.put(part, titles.indexOf(title));
+        });
+    }
+
+    /**
+     * Parses the option, such as {@code key=id,body=item}, into the column header of each message field.
+     *
+     * @throws CommandFailure if the option is invalid
+     */
+    static Map<MessageField, String> wanted(String option) {
+        Map<MessageField, String> wanted = new EnumMap<>(MessageField.class);
+        String wrong = "invalid --columns '" + option
+                + "': use FIELD=HEADER pairs, such as key=id,body=item. The field 'body' is required. The"
+                + " fields 'key', 'tag' and 'group' (the message group) are optional. Each field may appear"
+                + " at most once";
+        // A header may contain commas.
+        for (String pair : option.split(",(?= *\\w+ *=)", -1)) {
+            String[] sides = pair.split("=", 2);
+            Optional<MessageField> part = Stream.of(MessageField.values())
+                    .filter(each -> each.word().equals(sides[0].strip()))
+                    .findFirst();
+            CommandFailure.usageIf(
+                    part.isEmpty() || sides.length < 2 || sides[1].isBlank() || wanted.containsKey(part.get()), wrong);
+            wanted.put(part.orElseThrow(), title(sides[1]));
+        }
+        CommandFailure.usageIf(!wanted.containsKey(MessageField.BODY), wrong);
+        return wanted;
+    }
+
+    /** Normalizes a header for comparison: ignores case and extra whitespace. */
+    private static String title(String text) {
+        return BLANKS.matcher(text).replaceAll(" ").strip().toLowerCase(Locale.ROOT);
+    }
+
+    private static List<String> titles(List<byte[]> cells) {
+        return cells.stream().map(cell -> title(new String(cell, UTF_8))).toList();
+    }
+
+    /**
+     * Reads up to the first row that contains all wanted headers, and detects the separator from that row.
+     *
+     * @throws CommandFailure if there is no such row
+     */
+    static CsvColumnMapping find(InputLineReader lines, Map<MessageField, String> wanted) {
+        Optional<String> first = Optional.empty();
+        try {
+            for (Optional<Line> line = lines.next();
+                    line.isPresent() && line.get().number() <= LINES_BEFORE_MAX + 1;
+                    line = lines.next()) {
+                // A quoted header may contain line breaks.
+                CsvRowParser cells = new CsvRowParser().add(line.get().bytes());
+                Line row = cells.isOpen() ? CsvRowReader.whole(lines, line.get(), cells) : line.get();
+                Optional<CsvColumnMapping> found = of(row, wanted);
+                if (found.isPresent()) {
+                    return found.get();
+                }
+                first = first.or(() -> Optional.of(shown(row)));
+            }
+        } catch (IOException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+        throw CommandFailure.usage("cannot find a header row with the columns '" + String.join("', '", wanted.values())
+                + "' at the start of the input. The row must be UTF-8, separated by commas, semicolons or tabs; "
+                + first.orElse("the input is empty"));
+    }
+
+    private static String shown(Line row) {
+        String text = new String(row.bytes(), UTF_8);
+        return "line " + row.number() + " is: "
+                + ControlCharEscaper.shown(text.substring(0, Math.min(text.length(), SHOWN_CHARACTERS_MAX)));
+    }
+
+    private static Optional<CsvColumnMapping> of(Line row, Map<MessageField, String> wanted) {
+        for (char separator : CsvRowParser.SEPARATORS.toCharArray()) {
+            CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REST).add(row.bytes());
+            List<String> titles = cells.problem().isEmpty() ? titles(cells.values()) : List.of();
+            if (titles.containsAll(wanted.values())) {
+                int count = titles.size();
+                while (titles.get(count - 1).isEmpty()) {
+                    count--;
+                }
+                return Optional.of(new CsvColumnMapping(separator, row, titles.subList(0, count), wanted));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the 1-based line number of the header row. */
+    long titleLine() {
+        return titleLine;
+    }
+
+    @Override
+    public BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
+        lines.skip(skipLines);
+        return new CsvRowReader(lines, separator, CsvRowParser.NO_REST);
+    }
+
+    @Override
+    public Message.Builder read(String topic, byte[] row) {
+        List<byte[]> cells = new CsvRowParser(separator, CsvRowParser.NO_REST)
+                .skippingBlanks(blankAfterSeparator)
+                .add(row)
+                .values();
+        int count = titles.size();
+        if (cells.size() < count || !CsvRowParser.areEmpty(cells.subList(count, cells.size()))) {
+            throw CommandFailure.usage("the line has " + cells.size() + (cells.size() == 1 ? " cell" : " cells")
+                    + ", but line " + titleLine + " has " + count + (count == 1 ? " header" : " headers")
+                    + (cells.size() > count ? "; a cell that contains the separator must be quoted" : ""));
+        }
+        // Concatenated files repeat the header row. With a single column, the same text may be real data.
+        if (count > 1
+                && titles(cells.subList(0, 1)).equals(titles.subList(0, 1))
+                && titles(cells.subList(0, count)).equals(titles)) {
+            throw CommandFailure.usage("the line repeats the header row");
+        }
+        Message.Builder message =
+                Message.builder(topic, cell(cells, MessageField.BODY).orElse("").getBytes(UTF_8));
+        cell(cells, MessageField.KEY).ifPresent(message::keys);
+        cell(cells, MessageField.TAG).ifPresent(message::tag);
+        cell(cells, MessageField.GROUP).ifPresent(message::messageGroup);
+        return message;
+    }
+
+    /** Returns the field's value, or empty if the field has no column or its cell is empty. */
+    private Optional<String> cell(List<byte[]> cells, MessageField part) {
+        return Optional.ofNullable(places.get(part))
+                .map(place -> CsvRowParser.text(cells.get(place), part.word()))
+                .filter(text -> !text.isEmpty());
+    }
+}

@@ -1,0 +1,362 @@
+package io.argosy.cli.messages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.admin.CommandFailure;
+import io.argosy.cli.messages.InputLineReader.Line;
+import io.argosy.client.Message;
+import io.argosy.wire.name.DeadLetterProperties;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** Converts the lines of an input file into messages, for {@code argosy produce --file}. */
+interface LineToMessageParser {
+
+    /**
+     * Parses a line into a message for the topic.
+     *
+     * @throws CommandFailure if the line does not match the format
+     */
+    Message.Builder read(String topic, byte[] line);
+
+    /** Skips the given number of lines, and returns the remaining input for {@link #read}. */
+    default BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
+        lines.skip(skipLines);
+        return lines::next;
+    }
+
+    /** Returns whether the line's last field absorbed text that looks like additional CSV columns. */
+    default boolean hasExtraCells(byte[] line) {
+        return false;
+    }
+
+    /** Returns the maximum length of a line that can hold a valid message in this format. */
+    default int lineBytesMax() {
+        return InputLineReader.LINE_BYTES_MAX;
+    }
+
+    /** The default format, in which the whole line is the message body. */
+    LineToMessageParser PLAIN = Message::builder;
+
+    /**
+     * Parses the value of {@code --format}.
+     *
+     * @throws CommandFailure if the value is invalid
+     */
+    static LineToMessageParser of(String text) {
+        if (text.toLowerCase(Locale.ROOT).matches("jsonl?")) {
+            return new JsonLinesFormat();
+        }
+        CommandFailure.usageIf(
+                text.toLowerCase(Locale.ROOT).matches("[ct]sv"),
+                "invalid --format " + text
+                        + ": to select columns by header, use --columns key=id,body=item. To select them by"
+                        + " position, use a format such as --format '%k,%v'");
+        return TemplateFormat.parse(text);
+    }
+
+    /**
+     * A format given as a template, such as {@code %k %v}. Each field ends at the literal text that follows it.
+     *
+     * @param separator present if all fields are delimited by the same one of {@link CsvRowParser#SEPARATORS}; lines are then
+     *     parsed as CSV
+     */
+    record TemplateFormat(List<Field> fields, Optional<Character> separator) implements LineToMessageParser {
+
+        private enum MessageField {
+            KEY,
+            MESSAGE_GROUP,
+            BODY;
+
+            String words() {
+                return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+            }
+        }
+
+        /**
+         * One field of the template.
+         *
+         * @param end the delimiter after the field; empty for the last field, which takes the rest of the line
+         */
+        @SuppressWarnings("ArrayRecordComponent") // The array is only read, and records are never compared.
+        private record Field(MessageField part, byte[] end) {}
+
+        private static TemplateFormat parse(String text) {
+            List<Field> fields = new ArrayList<>();
+            ByteArrayOutputStream between = new ByteArrayOutputStream();
+            MessageField part = null;
+            // Accept a trailing \n, as in other tools' formats. Here each line is always one message.
+            String format = text.endsWith("\\n") ? text.substring(0, text.length() - 2) : text;
+            int at = 0;
+            while (at < format.length()) {
+                String two = format.substring(at, Math.min(format.length(), at + 2));
+                MessageField next = switch (two) {
+                    case "%k" -> MessageField.KEY;
+                    case "%g" -> MessageField.MESSAGE_GROUP;
+                    case "%v" -> MessageField.BODY;
+                    default -> null;
+                };
+                if (next == null) {
+                    boolean escaped = two.equals("%%") || two.equals("\\t");
+                    if (format.charAt(at) == '%' && !escaped) {
+                        throw wrong(text, two + " is not a field");
+                    }
+                    between.writeBytes((two.equals("\\t") ? "\t" : format.substring(at, at + 1)).getBytes(UTF_8));
+                    at += escaped ? 2 : 1;
+                    continue;
+                }
+                if (part == null ? between.size() > 0 : between.size() == 0) {
+                    throw wrong(
+                            text,
+                            part == null
+                                    ? "the format must begin with a field"
+                                    : "fields must be separated by text, such as a space");
+                }
+                if (part != null) {
+                    fields.add(new Field(part, between.toByteArray()));
+                    between.reset();
+                }
+                part = next;
+                at += 2;
+            }
+            if (part == null || between.size() > 0) {
+                throw wrong(text, "the format must end with a field");
+            }
+            fields.add(new Field(part, new byte[0]));
+            if (fields.stream().filter(field -> field.part == MessageField.BODY).count() != 1) {
+                throw wrong(text, "the format must contain %v exactly once");
+            }
+            List<String> ends = fields.subList(0, fields.size() - 1).stream()
+                    .map(field -> new String(field.end, UTF_8))
+                    .distinct()
+                    .toList();
+            return new TemplateFormat(
+                    List.copyOf(fields),
+                    ends.stream()
+                            .filter(end ->
+                                    ends.size() == 1 && end.length() == 1 && CsvRowParser.SEPARATORS.contains(end))
+                            .map(end -> end.charAt(0))
+                            .findFirst());
+        }
+
+        private static CommandFailure wrong(String text, String rule) {
+            return CommandFailure.usage("invalid --format '" + text + "': " + rule
+                    + ". Use json, or the fields %k (key), %g (message group) and %v (body), such as '%k %v'");
+        }
+
+        @Override
+        public BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
+            Optional<Line> first = separator.isPresent() && skipLines < 2 ? lines.peekLine() : Optional.empty();
+            first.ifPresent(CsvRowReader::rejectDirective);
+            lines.skip(skipLines);
+            if (first.isPresent() && skipLines == 1) {
+                lines.peekLine().ifPresent(row -> checkSeparator(first.get(), row));
+            }
+            return separator.isPresent() ? new CsvRowReader(lines, separator.get(), fields.size() - 1) : lines::next;
+        }
+
+        /**
+         * Rejects a file that uses another separator. A semicolon-separated row would otherwise be split silently at a
+         * decimal comma.
+         */
+        private void checkSeparator(Line titles, Line row) {
+            char own = separator.orElseThrow();
+            String above = new String(titles.bytes(), UTF_8);
+            String firstField = new String(row.bytes(), UTF_8).split(String.valueOf(own), 2)[0];
+            for (char other : CsvRowParser.SEPARATORS.toCharArray()) {
+                if (above.indexOf(own) < 0 && above.indexOf(other) >= 0 && firstField.indexOf(other) >= 0) {
+                    String typed = other == '\t' ? "\\t" : String.valueOf(other);
+                    throw CommandFailure.usage("line 1 separates its cells with '" + typed
+                            + "', but --format uses a different separator. Use a format such as --format '%k" + typed
+                            + "%v', or select columns by header with --columns");
+                }
+            }
+        }
+
+        @Override
+        public Message.Builder read(String topic, byte[] line) {
+            List<byte[]> values = separator.isPresent() ? cells(line) : cut(line);
+            if (values.size() < fields.size()) {
+                Field last = fields.get(values.size() - 1);
+                throw CommandFailure.usage(
+                        "the line has no '" + new String(last.end, UTF_8) + "' after its " + last.part.words());
+            }
+            byte[] body = {};
+            List<String> keys = new ArrayList<>();
+            String group = "";
+            for (int i = 0; i < fields.size(); i++) {
+                MessageField part = fields.get(i).part;
+                switch (part) {
+                    case KEY -> keys.add(CsvRowParser.text(values.get(i), part.words()));
+                    case MESSAGE_GROUP -> group = CsvRowParser.text(values.get(i), part.words());
+                    case BODY -> body = values.get(i);
+                }
+            }
+            Message.Builder message = Message.builder(topic, body).keys(keys.toArray(String[]::new));
+            return group.isEmpty() ? message : message.messageGroup(group);
+        }
+
+        private List<byte[]> cells(byte[] row) {
+            List<byte[]> cells = new CsvRowParser(separator.orElseThrow(), fields.size() - 1)
+                    .add(row)
+                    .values();
+            if (cells.size() > fields.size() && !CsvRowParser.areEmpty(cells.subList(fields.size(), cells.size()))) {
+                throw CommandFailure.usage("the line has " + cells.size() + " cells, but the format has "
+                        + fields.size() + " fields; use --columns to select columns by header");
+            }
+            return cells;
+        }
+
+        /**
+         * Returns whether the last field contains further CSV cells. A JSON value does not count, because it contains
+         * its own commas.
+         */
+        @Override
+        public boolean hasExtraCells(byte[] row) {
+            if (separator.isEmpty()) {
+                return false;
+            }
+            CsvRowParser all = new CsvRowParser(separator.get(), CsvRowParser.NO_REST).add(row);
+            // One of the extra cells may contain a line break.
+            boolean hasMore = all.isOpen()
+                    ? all.ended().size() >= fields.size()
+                    : all.problem().isEmpty() && all.ended().size() > fields.size();
+            if (!hasMore) {
+                return false;
+            }
+            byte[] last = all.ended().get(fields.size() - 1);
+            boolean isJson = last.length > 0 && (last[0] == '{' || last[0] == '[');
+            return !isJson && cells(row).size() == fields.size();
+        }
+
+        /** Splits the line at the fields' delimiters. Returns fewer values than fields if a delimiter is missing. */
+        private List<byte[]> cut(byte[] line) {
+            List<byte[]> values = new ArrayList<>();
+            int from = 0;
+            for (Field field : fields) {
+                int to = field.end.length == 0 ? -1 : indexOf(line, field.end, from);
+                values.add(Arrays.copyOfRange(line, from, to < 0 ? line.length : to));
+                if (to < 0) {
+                    break;
+                }
+                from = to + field.end.length;
+            }
+            return values;
+        }
+
+        private static int indexOf(byte[] line, byte[] text, int from) {
+            for (int at = from; at + text.length <= line.length; at++) {
+                if (Arrays.equals(line, at, at + text.length, text, 0, text.length)) {
+                    return at;
+                }
+            }
+            return -1;
+        }
+    }
+
+    /** The JSON Lines format that {@code argosy consume -o jsonl} prints. */
+    final class JsonLinesFormat implements LineToMessageParser {
+
+        private static final ObjectMapper JSON =
+                new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+        /** The maximum length of one body byte after JSON escaping. */
+        private static final int ESCAPED_BYTES_MAX = 6;
+
+        /** The space allowed for all fields other than the body. */
+        private static final int OTHER_BYTES_MAX = 1 << 20;
+
+        @Override
+        public int lineBytesMax() {
+            return ESCAPED_BYTES_MAX * InputLineReader.LINE_BYTES_MAX + OTHER_BYTES_MAX;
+        }
+
+        @Override
+        public BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
+            lines.skip(skipLines);
+            return () -> {
+                Optional<Line> line = lines.next();
+                while (line.isPresent() && firstCharacter(line.get().bytes()) < 0) {
+                    lines.countEmptyLine();
+                    line = lines.next();
+                }
+                return line;
+            };
+        }
+
+        /** Returns the first character that is not a space or tab, or -1 if there is none. */
+        private static int firstCharacter(byte[] line) {
+            for (byte each : line) {
+                if (each != ' ' && each != '\t') {
+                    return each & 0xFF;
+                }
+            }
+            return -1;
+        }
+
+        @Override
+        public Message.Builder read(String topic, byte[] line) {
+            CommandFailure.usageIf(
+                    firstCharacter(line) == '[',
+                    "the line begins a JSON array, but each line must be one message; convert the file with:"
+                            + " jq -c '.[]' FILE");
+            JsonNode read;
+            try {
+                read = JSON.readTree(line);
+            } catch (JsonParseException e) {
+                throw CommandFailure.usage("the line is not valid JSON at column "
+                        + e.getLocation().getColumnNr());
+            } catch (IOException e) {
+                throw CommandFailure.usage("the line is not valid JSON");
+            }
+            JsonNode text = read.path("body");
+            JsonNode bytes = read.path("bodyBase64");
+            CommandFailure.usageIf(
+                    !text.isTextual() && !bytes.isTextual(),
+                    "the line has no body; use the format that 'argosy consume -o jsonl' prints");
+            Message.Builder message =
+                    Message.builder(topic, text.isTextual() ? text.asText().getBytes(UTF_8) : decoded(bytes));
+            List<String> keys = new ArrayList<>();
+            JsonNode said = read.path("keys");
+            for (JsonNode key : said.isArray() ? said : List.of(said)) {
+                value(key, "key").ifPresent(keys::add);
+            }
+            message.keys(keys.toArray(String[]::new));
+            for (Map.Entry<String, JsonNode> property : read.path("properties").properties()) {
+                // A resent dead-letter message is a new message, and brokers reject origin properties set by a client.
+                if (!DeadLetterProperties.ORIGIN.contains(property.getKey())) {
+                    value(property.getValue(), "property " + property.getKey())
+                            .ifPresent(value -> message.property(property.getKey(), value));
+                }
+            }
+            value(read.path("tag"), "tag").ifPresent(message::tag);
+            value(read.path("messageGroup"), "messageGroup").ifPresent(message::messageGroup);
+            return message;
+        }
+
+        /** Returns a scalar value as text, or empty if the value is missing or null. */
+        private static Optional<String> value(JsonNode node, String what) {
+            CommandFailure.usageIf(node.isContainerNode(), "the line's " + what + " is not a string");
+            return node.isMissingNode() || node.isNull() ? Optional.empty() : Optional.of(node.asText());
+        }
+
+        private static byte[] decoded(JsonNode bytes) {
+            try {
+                return Base64.getDecoder().decode(bytes.asText());
+            } catch (IllegalArgumentException e) {
+                throw CommandFailure.usage("the field bodyBase64 is not valid Base64");
+            }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package io.argosy.cli.topics;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.query.TopicSettingsByBrokerGroup;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.TopicChangePlanner;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.DescribeTopicResponse;
+import io.argosy.proto.v1.SpreadTopicRequest;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicReader;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+
+/**
+ * Adds queues for a topic to more broker groups. Each broker group applies the change as one log entry, so the
+ * operation can be retried after any failure.
+ */
+public final class TopicBrokerGroupSpreader {
+    private TopicBrokerGroupSpreader() {}
+
+    /** Returns why the topic cannot span more broker groups, or empty if it can. */
+    public static Optional<String> problem(TopicInfo topic) {
+        if (topic.getType() == TopicType.TOPIC_TYPE_FIFO) {
+            return Optional.of("topic " + topic.getName() + " is of type fifo, and " + TopicChangePlanner.FIFO_IN_ONE);
+        }
+        return ResourceNames.creatableBySend(topic.getName())
+                ? Optional.empty()
+                : Optional.of(
+                        "topic " + topic.getName() + " is created automatically by each broker group that needs it");
+    }
+
+    /**
+     * Creates the topic, with its settings and consumer groups, in the target broker groups.
+     *
+     * @param places the broker groups that host the topic
+     * @param targets the broker groups to add
+     * @param queues the number of queues in each target; empty for the topic's largest count in any broker group
+     * @return the topic as created in each target
+     */
+    public static List<GroupResult<TopicInfo>> spread(
+            AdminClient admin,
+            BrokerGroupFanOut each,
+            String topic,
+            List<Group> places,
+            List<Group> targets,
+            OptionalInt queues) {
+        DescribeTopicRequest question = DescribeTopicRequest.newBuilder()
+                .setName(topic)
+                .setWithReaders(true)
+                .build();
+        List<GroupResult<DescribeTopicResponse>> described =
+                each.query(admin, places, where -> admin.ask(where, stub -> stub.describeTopic(question)));
+        each.requireAll(
+                "consumer groups that read topic " + topic
+                        + " only in that broker group would miss messages in the new queues",
+                "or restart the name servers if the broker group is permanently gone");
+        Map<String, TopicReader> readers = new TreeMap<>();
+        for (GroupResult<DescribeTopicResponse> part : described) {
+            CommandFailure.rejectIf(problem(part.answer().getTopic()));
+            CommandFailure.rejectIf(
+                    !part.answer().getAllReaders(),
+                    "broker group " + part.group().name() + " did not list all consumer groups of topic " + topic
+                            + ". The unlisted consumer groups would miss messages in the new queues. Run the command as"
+                            + " a user that may manage the topic and describe all its consumer groups, or upgrade the brokers");
+            part.answer().getReadersList().forEach(reader -> readers.putIfAbsent(reader.getGroup(), reader));
+        }
+        TopicSettingsByBrokerGroup known = TopicSettingsByBrokerGroup.of(described, DescribeTopicResponse::getTopic);
+        SpreadTopicRequest request = SpreadTopicRequest.newBuilder()
+                .setName(topic)
+                .setLike(known.newest().toBuilder().setQueueCount(queues.orElse(Collections.max(known.queueCounts()))))
+                .addAllReaders(readers.values())
+                .build();
+        return each.change(
+                admin,
+                targets,
+                where -> admin.ask(
+                                where,
+                                stub -> stub.spreadTopic(request),
+                                answer -> answer.getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS
+                                        ? AdminStatus.getDefaultInstance()
+                                        : answer.getStatus())
+                        .getTopic());
+    }
+}

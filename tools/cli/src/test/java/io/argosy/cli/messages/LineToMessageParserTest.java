@@ -1,0 +1,106 @@
+package io.argosy.cli.messages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
+
+import io.argosy.admin.CommandFailure;
+import io.argosy.client.Message;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Lines of files with more than bodies in them. */
+final class LineToMessageParserTest {
+
+    private static Message read(String format, String line) {
+        return LineToMessageParser.of(format).read("t", line.getBytes(UTF_8)).build();
+    }
+
+    private static String body(Message message) {
+        return UTF_8.decode(message.body()).toString();
+    }
+
+    @Test
+    void aFieldEndsWhereTheTextAfterItBegins() {
+        Message order = read("%k %v", "order-42 two words");
+        Message step = read("%g\\t%k: %v\\n", "truck-7\torder-42: paid: all");
+
+        assertThat(order.keys()).containsExactly("order-42");
+        assertThat(body(order)).isEqualTo("two words");
+        assertThat(step.messageGroup()).hasValue("truck-7");
+        assertThat(step.keys()).containsExactly("order-42");
+        assertThat(body(step)).isEqualTo("paid: all");
+        assertThat(body(read("%v%%%k", "half%order-42"))).isEqualTo("half");
+    }
+
+    /** Its origin is for the servers to say. */
+    @Test
+    void aDeadLetterThatConsumePrintedIsANewMessage() {
+        Message message =
+                read("json", "{\"body\":\"a\",\"properties\":{\"DLQ_ORIGIN_TOPIC\":\"orders\",\"country\":\"DE\"}}");
+
+        assertThat(message.properties()).containsExactly(entry("country", "DE"));
+    }
+
+    @Test
+    void nothingOfAJsonLineIsLostWithoutAWord() {
+        Message message = read("json", """
+                {"body":"a","keys":4711,"tag":7,"messageGroup":8,"properties":{"DLQ_ORIGIN_REGION":"eu","TIMER_ID":5}}""");
+
+        assertThat(message.keys()).containsExactly("4711");
+        assertThat(message.tag()).hasValue("7");
+        assertThat(message.messageGroup()).hasValue("8");
+        assertThat(message.properties()).containsOnly(entry("DLQ_ORIGIN_REGION", "eu"), entry("TIMER_ID", "5"));
+        assertThatThrownBy(() -> read("json", "{\"body\":\"a\",\"properties\":{\"to\":[1]}}"))
+                .hasMessage("the line's property to is not a string");
+    }
+
+    @Test
+    void theLargestBodyFitsALineHoweverItIsEscaped() {
+        byte[] body = new byte[InputLineReader.LINE_BYTES_MAX];
+        String line = "{\"body\":\"" + "\\u0007".repeat(body.length) + "\"}";
+
+        assertThat(line.length())
+                .isLessThanOrEqualTo(LineToMessageParser.of("json").lineBytesMax());
+        assertThat(read("json", line).body().remaining()).isEqualTo(body.length);
+    }
+
+    @Test
+    void aLineWithoutTheFieldsIsNamed() {
+        assertThatThrownBy(() -> read("%k %v", "order-42"))
+                .isInstanceOf(CommandFailure.class)
+                .hasMessage("the line has no ' ' after its key");
+    }
+
+    @Test
+    void aFormatThatCannotBeReadIsRefused() {
+        for (String wrong : List.of("", "%k", "%k%v", "x%v", "%v ", "%v %v", "%x %v", "%")) {
+            assertThatThrownBy(() -> LineToMessageParser.of(wrong))
+                    .as(wrong)
+                    .isInstanceOf(CommandFailure.class)
+                    .hasMessageContaining("such as '%k %v'");
+        }
+    }
+
+    @Test
+    void whatConsumePrintedIsTheSameMessageAgain() {
+        Message message = read("json", """
+                {"kind":"Message","topic":"a","tag":"new","messageGroup":"truck-7","keys":["k1","k2"],\
+                "properties":{"country":"DE"},"body":"grün"}""");
+
+        assertThat(message.topic()).isEqualTo("t");
+        assertThat(message.tag()).hasValue("new");
+        assertThat(message.messageGroup()).hasValue("truck-7");
+        assertThat(message.keys()).containsExactly("k1", "k2");
+        assertThat(message.properties()).containsEntry("country", "DE");
+        assertThat(body(message)).isEqualTo("grün");
+        assertThat(body(read("jsonl", "{\"bodyBase64\":\"YWJj\"}"))).isEqualTo("abc");
+        assertThat(read("json", "{\"body\":\"a\",\"keys\":\"k1\"}").keys()).containsExactly("k1");
+        assertThatThrownBy(() -> read("json", "plain")).hasMessageStartingWith("the line is not valid JSON");
+        assertThatThrownBy(() -> read("json", "{\"body\":\"a\"} {\"body\":\"b\"}"))
+                .hasMessageStartingWith("the line is not valid JSON");
+        assertThatThrownBy(() -> read("json", "{}")).hasMessageContaining("the line has no body");
+        assertThatThrownBy(() -> read("json", "{\"bodyBase64\":\"?\"}")).hasMessageContaining("not valid Base64");
+    }
+}

@@ -1,0 +1,47 @@
+package io.argosy.admin.change;
+
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.RetryingClusterClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.QueueRef;
+import io.argosy.proto.v1.TopicInfo;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Selects the broker groups for a new topic, and waits for its route. Until the name servers learn of the topic, they
+ * give clients the default number of queues.
+ */
+public final class NewTopicPlacer {
+
+    private static final long TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
+    private static final long PAUSE_NANOS = Duration.ofMillis(20).toNanos();
+
+    private NewTopicPlacer() {}
+
+    /** Waits up to two seconds until the topic's route has all the queues of the given broker group. */
+    public static void awaitRoute(ClusterConnectionConfig cluster, String topic, GroupResult<TopicInfo> place) {
+        String where = place.group().name();
+        int queues = place.answer().getQueueCount();
+        long beganNanos = System.nanoTime();
+        while (!isKnown(cluster, topic, where, queues) && System.nanoTime() - beganNanos < TIMEOUT_NANOS) {
+            LockSupport.parkNanos(PAUSE_NANOS);
+        }
+    }
+
+    private static boolean isKnown(ClusterConnectionConfig cluster, String topic, String where, int queues) {
+        // Use a new client for each check, because clients cache routes.
+        try (RetryingClusterClient client = cluster.client()) {
+            int last = client.askOnce(asked -> asked.queues(topic)).stream()
+                    .filter(queue ->
+                            queue.group().equals(where) || queue.group().startsWith(where + "/"))
+                    .mapToInt(QueueRef::queueId)
+                    .max()
+                    .orElse(-1);
+            return last == queues - 1;
+        } catch (ArgosyException notYet) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package io.argosy.admin.query;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.proto.v1.DescribeCallerRequest;
+import io.argosy.proto.v1.DescribeCallerResponse;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Returns the user that requests authenticate as. The broker group with the strictest access mode decides, because a
+ * new or recovering broker group may not have the users yet.
+ */
+public record DescribeCurrentUser() implements ClusterQuery.Admin<DescribeCurrentUser.Result> {
+
+    /** The response assumed for brokers that predate access control and accept only the cluster secret. */
+    private static final DescribeCallerResponse UNGUARDED =
+            DescribeCallerResponse.newBuilder().setSuperuser(true).build();
+
+    public record Result(DescribeCallerResponse caller) implements QueryResult {
+        @Override
+        public String kind() {
+            return "Caller";
+        }
+
+        @Override
+        public ObjectNode json() {
+            return JsonDocuments.object()
+                    .put("user", caller.getUser())
+                    .put("superuser", caller.getSuperuser())
+                    .put("access", AccessControlMode.of(caller.getAccess()).word());
+        }
+    }
+
+    @Override
+    public Result run(AdminClient admin, BrokerGroupFanOut each) {
+        List<DescribeCallerResponse> answers = new ArrayList<>();
+        CommandFailure failure = CommandFailure.unreachable(
+                "there is no broker group to query; start the brokers, then check 'argosy cluster status'");
+
+        DescribeCallerRequest request = DescribeCallerRequest.getDefaultInstance();
+        for (Supplier<DescribeCallerResponse> answer :
+                admin.inParallel(admin.groups(), group -> admin.ask(group, stub -> stub.describeCaller(request)))) {
+            try {
+                answers.add(answer.get());
+            } catch (CommandFailure e) {
+                if (e.isUnsupported()) {
+                    answers.add(UNGUARDED);
+                }
+                failure = e; // Thrown if no broker group responds.
+            }
+        }
+        CommandFailure last = failure;
+        return answers.stream()
+                .max(Comparator.comparing(answer -> AccessControlMode.of(answer.getAccess())))
+                .map(Result::new)
+                .orElseThrow(() -> last);
+    }
+}

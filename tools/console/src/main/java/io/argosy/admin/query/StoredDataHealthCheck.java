@@ -1,0 +1,190 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.health.AggregatedGroupStats;
+import io.argosy.admin.health.ConsumerGroupHealthRules;
+import io.argosy.admin.health.DeadLetterTotals;
+import io.argosy.admin.health.GroupMeasurements;
+import io.argosy.admin.health.GroupStatsSample;
+import io.argosy.admin.health.HealthIssue;
+import io.argosy.admin.health.HealthIssueKind;
+import io.argosy.admin.health.NoLeaderDiagnosis;
+import io.argosy.admin.health.ObservedReplica;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.ListTransactionsRequest;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v1.TransactionInfo;
+import io.argosy.wire.name.ShellQuoting;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Collects health issues of stored data: transactions that have been open too long (parked), FIFO topics that span
+ * several broker groups, consumer lag and dead-letter messages.
+ */
+final class StoredDataHealthCheck {
+
+    /**
+     * The maximum number of parked transactions, which are those open too long, fetched per broker group. Each costs a
+     * disk read.
+     */
+    private static final int PARKED_MAX = 100;
+
+    private final AdminClient admin;
+    private final List<HealthIssue> issues = new ArrayList<>();
+
+    private StoredDataHealthCheck(AdminClient admin) {
+        this.admin = admin;
+    }
+
+    /** Collects the issues. Skips unresponsive replicas, which are already reported and would cause long waits. */
+    static List<HealthIssue> issues(AdminClient admin, List<ObservedReplica> seen, boolean withGroups) {
+        StoredDataHealthCheck look = new StoredDataHealthCheck(admin);
+        List<Group> led = seen.stream()
+                .filter(each -> each.problem().isEmpty() && each.role(seen).equals("LEADER"))
+                .map(ObservedReplica::group)
+                .distinct()
+                .toList();
+        List<Group> others = seen.stream()
+                .map(ObservedReplica::group)
+                .distinct()
+                .filter(group -> !led.contains(group))
+                .map(group -> answering(group, seen))
+                .filter(group -> !group.replicas().isEmpty())
+                .toList();
+        others.forEach(group -> look.issues.add(new HealthIssue(
+                HealthIssueKind.NOT_KNOWN,
+                group.name(),
+                "cannot check the consumer groups and dead-letter queues of broker group " + group.name()
+                        + ", because no leader responds")));
+        look.transactions(Stream.concat(led.stream(), others.stream()).toList());
+        if (led.size() > 1) {
+            look.fifoTopics(led);
+        }
+        if (withGroups) {
+            look.groups(led);
+        }
+        return look.issues;
+    }
+
+    /** Returns the broker group with only the replicas that responded and have data. */
+    private static Group answering(Group group, List<ObservedReplica> seen) {
+        var replicas = seen.stream()
+                .filter(each -> each.group().equals(group))
+                .filter(each -> each.own()
+                        .filter(own -> !NoLeaderDiagnosis.isEmpty(own))
+                        .isPresent())
+                .map(ObservedReplica::replica)
+                .toList();
+        return new Group(group.name(), group.uuid(), group.term(), Optional.empty(), replicas);
+    }
+
+    /**
+     * Checks for transactions that have been open too long (parked). Any replica can list them, even without a leader.
+     */
+    private void transactions(List<Group> asked) {
+        ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
+                .setParked(true)
+                .setLimit(PARKED_MAX)
+                .build();
+        List<TransactionInfo> parked = ask(
+                asked,
+                "transactions",
+                where ->
+                        admin.ask(where, stub -> stub.listTransactions(request)).getTransactionsList());
+        if (parked.isEmpty()) {
+            return;
+        }
+        boolean more = parked.size() >= PARKED_MAX;
+        double seconds =
+                parked.stream().mapToLong(TransactionInfo::getAgeMillis).max().orElseThrow() / 1e3;
+        issues.add(new HealthIssue(
+                HealthIssueKind.PARKED,
+                "",
+                (more ? "At least " : "") + TextFormatting.count(parked.size(), "transaction")
+                        + (parked.size() == 1
+                                ? " is waiting for a commit or rollback, open for "
+                                : " are waiting for a commit or rollback, the oldest open for ")
+                        + TextFormatting.span(seconds) + ".",
+                "Check your application's data, then commit or roll back each transaction: argosy txn list --parked",
+                JsonDocuments.object()
+                        .put("transactions", parked.size())
+                        .put("more", more)
+                        .put("seconds", seconds)));
+    }
+
+    /** Checks for FIFO topics that span several broker groups, which breaks their ordering. */
+    private void fifoTopics(List<Group> led) {
+        Map<String, SortedSet<String>> brokerGroups = new TreeMap<>();
+        ask(led, "topics", this::fifoTopicsOf)
+                .forEach(found -> brokerGroups
+                        .computeIfAbsent(found.getKey(), topic -> new TreeSet<>())
+                        .add(found.getValue()));
+        brokerGroups.forEach((topic, names) -> {
+            if (names.size() > 1) {
+                issues.add(new HealthIssue(
+                        HealthIssueKind.FIFO_TOPIC_SPLIT,
+                        topic,
+                        "FIFO topic " + topic + " exists in broker groups " + String.join(", ", names)
+                                + ", so its message groups can be delivered out of order.",
+                        "Stop the topic's producers and let its consumers finish. Then delete the topic from all"
+                                + " broker groups but one: argosy topic delete --broker-group NAME "
+                                + ShellQuoting.quoteLast(topic),
+                        JsonDocuments.object().put("brokerGroups", String.join(",", names))));
+            }
+        });
+    }
+
+    /** Returns the broker group's FIFO topics, as pairs of topic and broker group name. */
+    private List<Map.Entry<String, String>> fifoTopicsOf(Group where) {
+        return admin.at(where).topics().stream()
+                .filter(topic -> topic.getType() == TopicType.TOPIC_TYPE_FIFO)
+                .map(topic -> Map.entry(topic.getName(), where.name()))
+                .toList();
+    }
+
+    private void groups(List<Group> led) {
+        List<GroupStatsSample> rows = ask(
+                led,
+                "consumer groups",
+                where -> admin.at(where).groups("", true).stream()
+                        .map(group -> new GroupStatsSample(group, where.name()))
+                        .toList());
+        List<GroupMeasurements> facts = new ArrayList<>();
+        AggregatedGroupStats.consuming(rows)
+                .forEach((name, its) -> facts.add(GroupMeasurements.of(name, AggregatedGroupStats.of(its))));
+        List<DeadLetterTotals> letters =
+                CountDeadLetters.sums(ask(led, "dead letters", where -> new CountDeadLetters("").in(admin, where)));
+        issues.addAll(ConsumerGroupHealthRules.of(facts, letters));
+    }
+
+    /** Queries all broker groups in parallel, and records an issue for each that fails. */
+    private <T> List<T> ask(List<Group> groups, String what, Function<Group, List<T>> question) {
+        List<T> all = new ArrayList<>();
+        List<Supplier<List<T>>> answers = ParallelRequests.ask(groups, question);
+        for (int i = 0; i < groups.size(); i++) {
+            try {
+                all.addAll(answers.get(i).get());
+            } catch (CommandFailure e) {
+                String name = groups.get(i).name();
+                issues.add(new HealthIssue(
+                        HealthIssueKind.NOT_KNOWN,
+                        name,
+                        "the " + what + " of broker group " + name + " are not known: " + e.getMessage()));
+            }
+        }
+        return all;
+    }
+}

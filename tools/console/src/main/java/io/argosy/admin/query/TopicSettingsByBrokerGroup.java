@@ -1,0 +1,60 @@
+package io.argosy.admin.query;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.query.ListTopics.Row;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.SettingsRequestBuilder;
+import io.argosy.proto.v1.TopicInfo;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+
+/** The settings of one topic in each broker group that hosts it. There is at least one broker group. */
+public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> parts) {
+    public TopicSettingsByBrokerGroup {
+        parts = parts.stream()
+                .sorted(Comparator.comparing(part -> part.group().name()))
+                .toList();
+    }
+
+    public static <T> TopicSettingsByBrokerGroup of(List<GroupResult<T>> responses, Function<T, TopicInfo> topic) {
+        return new TopicSettingsByBrokerGroup(
+                responses.stream().map(part -> part.map(topic)).toList());
+    }
+
+    public List<Group> groups() {
+        return parts.stream().map(GroupResult::group).toList();
+    }
+
+    /** Returns the newest settings, to which all broker groups will converge. */
+    public TopicInfo newest() {
+        return SettingsRequestBuilder.among(
+                parts.stream().map(GroupResult::answer).toList());
+    }
+
+    public List<Integer> queueCounts() {
+        return parts.stream().map(part -> part.answer().getQueueCount()).toList();
+    }
+
+    public int queues() {
+        return queueCounts().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    /**
+     * Returns the JSON of the first broker group's settings, with all group names and the total queue count. The shape
+     * is the same for one broker group and for several.
+     */
+    public ObjectNode json() {
+        return ListTopics.FIELDS
+                .json(new Row(parts.get(0).answer(), BrokerGroupFanOut.names(parts)))
+                .put("queues", queues());
+    }
+
+    public List<Row> rows() {
+        return parts.stream()
+                .map(part -> new Row(part.answer(), part.group().name()))
+                .toList();
+    }
+}

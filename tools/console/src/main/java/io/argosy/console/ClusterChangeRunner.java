@@ -1,0 +1,43 @@
+package io.argosy.console;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.ChangeResult;
+import io.argosy.admin.change.ClusterChange;
+import java.util.List;
+import java.util.StringJoiner;
+
+/** Applies changes to the cluster on behalf of one identity. Thread-safe. */
+@FunctionalInterface
+public interface ClusterChangeRunner {
+
+    /**
+     * The outcome of a change, as the equivalent CLI command reports it.
+     *
+     * @param out the text of the result
+     * @param err the notes, the warnings and the error
+     */
+    record ChangeOutput(int exitCode, String out, String err) {}
+
+    /** @param brokerGroups the names of the broker groups to change; empty for all */
+    ChangeOutput run(ClusterChange change, List<String> brokerGroups);
+
+    static ClusterChangeRunner of(ClusterConnectionConfig cluster) {
+        return (change, brokerGroups) -> {
+            StringJoiner notes = new StringJoiner(System.lineSeparator());
+            BrokerGroupFanOut each = new BrokerGroupFanOut(notes::add, brokerGroups);
+
+            try (AdminClient admin = cluster.admin()) {
+                ChangeResult result = change.apply(admin, each);
+                result.notes().forEach(notes::add);
+                return new ChangeOutput(each.exitCode(), result.text(Integer.MAX_VALUE), notes.toString());
+            } catch (RuntimeException e) {
+                CommandFailure failure = CommandFailure.from(e, cluster);
+                notes.add("argosy: " + failure.getMessage());
+                return new ChangeOutput(failure.exitCode(), "", notes.toString());
+            }
+        };
+    }
+}
