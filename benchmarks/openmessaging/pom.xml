@@ -22,7 +22,7 @@
       <artifactId>argosy-client-plain</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <!-- For ArgosyAdmin alone, which creates topics: what the rest of it needs stays out of the benchmark's way. -->
+    <!-- Only BenchmarkTopicAdmin is used, to create topics, so the other dependencies of this module are excluded. -->
     <dependency>
       <groupId>io.argosy</groupId>
       <artifactId>argosy-benchmarks</artifactId>

@@ -1,7 +1,7 @@
 package io.argosy.server.process;
 
-import io.argosy.server.config.ConfigDocsGenerator;
 import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.ConfigHelpText;
 import io.argosy.server.config.ConfigKey;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerArguments;
@@ -163,6 +163,6 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
     private String usage() {
         return "Usage: " + name
                 + " [--config FILE] [--check] [--version] [--help] [--KEY=VALUE]... [--set KEY=VALUE]..."
-                + "\n\nDefault < file < environment < flag. All keys:\n\n" + ConfigDocsGenerator.plain(keys);
+                + "\n\nDefault < file < environment < flag. All keys:\n\n" + ConfigHelpText.of(keys);
     }
 }

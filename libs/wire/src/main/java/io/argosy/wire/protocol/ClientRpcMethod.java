@@ -51,7 +51,6 @@ public final class ClientRpcMethod {
     public static final ClientRpcMethod PULL_MESSAGE = of(MessagingServiceGrpc.getPullMessageMethod());
     public static final ClientRpcMethod UPDATE_OFFSET = of(MessagingServiceGrpc.getUpdateOffsetMethod());
     public static final ClientRpcMethod GET_OFFSET = of(MessagingServiceGrpc.getGetOffsetMethod());
-    public static final ClientRpcMethod QUERY_OFFSET = of(MessagingServiceGrpc.getQueryOffsetMethod());
     public static final ClientRpcMethod END_TRANSACTION = of(MessagingServiceGrpc.getEndTransactionMethod());
     public static final ClientRpcMethod NOTIFY_CLIENT_TERMINATION =
             of(MessagingServiceGrpc.getNotifyClientTerminationMethod());
@@ -59,10 +58,6 @@ public final class ClientRpcMethod {
             of(MessagingServiceGrpc.getChangeInvisibleDurationMethod());
     public static final ClientRpcMethod RECALL_MESSAGE = of(MessagingServiceGrpc.getRecallMessageMethod());
     public static final ClientRpcMethod SEND_TOGETHER = of(CallsGrpc.getSendTogetherMethod());
-    public static final ClientRpcMethod WATCH_MEMBERS = of(ClassicGrpc.getWatchMembersMethod());
-    public static final ClientRpcMethod ENSURE_TOPIC = of(ClassicGrpc.getEnsureTopicMethod());
-    public static final ClientRpcMethod LOCK_QUEUES = of(ClassicGrpc.getLockQueuesMethod());
-    public static final ClientRpcMethod DEAD_LETTER_COPY = of(ClassicGrpc.getBuryCopyMethod());
 
     private final MethodDescriptor<?, ?> descriptor;
     private final Message request;

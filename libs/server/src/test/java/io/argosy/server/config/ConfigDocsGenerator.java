@@ -24,24 +24,6 @@ public final class ConfigDocsGenerator {
         return table.toString();
     }
 
-    /** Returns a plain text list of the keys, for {@code --help}. */
-    public static String plain(List<ConfigKey<?>> keys) {
-        StringBuilder text = new StringBuilder();
-        for (ConfigKey<?> key : keys) {
-            text.append("  --")
-                    .append(key.name())
-                    .append("=  ")
-                    .append(key.doc())
-                    .append('\n');
-            text.append("      ").append(key.type().allowed());
-            text.append(key.defaultText()
-                    .map(value -> value.isEmpty() ? "; default none" : "; default " + value)
-                    .orElse("; required"));
-            text.append("; ").append(key.variable()).append('\n');
-        }
-        return text.toString();
-    }
-
     /**
      * Replaces the text between {@code <!-- begin NAME -->} and {@code <!-- end NAME -->} in a document.
      *
