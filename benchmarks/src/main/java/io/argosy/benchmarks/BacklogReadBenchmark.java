@@ -51,7 +51,7 @@ final class BacklogReadBenchmark {
     /** @param slice the interval from the first message to the last */
     private record Drained(IntervalMeasurements slice, double firstMillis) {}
 
-    private Drained drain(TargetTopics target, long expected) throws Exception {
+    private Drained drain(SendTargetSelector target, long expected) throws Exception {
         LongAdder received = new LongAdder();
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch done = new CountDownLatch(1);

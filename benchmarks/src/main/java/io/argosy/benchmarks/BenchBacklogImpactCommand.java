@@ -41,8 +41,8 @@ final class BenchBacklogImpactCommand extends BaseBenchmarkCommand.WithTarget {
         double gigabytes = backlogGigabytes > 0
                 ? backlogGigabytes
                 : Math.min(BACKLOG_GIGABYTES_MAX, free * SHARE_OF_FREE_DISK / REPLICAS);
-        TargetTopics topic = target.target();
-        TargetTopics backlog = TargetTopics.of(topic.topic(0) + "-backlog", topic.queues());
+        SendTargetSelector topic = target.target();
+        SendTargetSelector backlog = SendTargetSelector.of(topic.topic(0) + "-backlog", topic.queues());
         LoadGenerator.LoadProfile paced = LoadGenerator.LoadProfile.paced(topic, target.sizeBytes(), rate);
         LoadGenerator.LoadProfile fill = LoadGenerator.LoadProfile.unthrottled(backlog, target.sizeBytes(), 1, inFlight)
                 .withLimit((long) (gigabytes * GIGA / target.sizeBytes()));

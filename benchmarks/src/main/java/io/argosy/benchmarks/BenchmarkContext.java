@@ -30,7 +30,7 @@ record BenchmarkContext(
     }
 
     /** Creates the target's topics. */
-    void create(TargetTopics target) throws Exception {
+    void create(SendTargetSelector target) throws Exception {
         for (String topic : target.topics()) {
             driver.createTopic(topic, target.queues());
             topics.add(topic);
@@ -38,7 +38,7 @@ record BenchmarkContext(
     }
 
     /** Starts consuming each of the target's topics in a new consumer group; see {@link Driver#consumer}. */
-    Closeable consume(TargetTopics target, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
+    Closeable consume(SendTargetSelector target, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
         Closeable all = () -> {};
         try {
             for (String topic : target.topics()) {

@@ -31,10 +31,10 @@ final class BenchmarkTopicOptions {
     @Option(names = "--size", defaultValue = "1024", description = "Body size in bytes (default: 1024)")
     private int sizeBytes;
 
-    TargetTopics target() {
+    SendTargetSelector target() {
         List<String> numbered =
                 IntStream.range(0, topics).mapToObj(i -> topic + "-" + i).toList();
-        return new TargetTopics(topics == 1 ? List.of(topic) : numbered, queues, everyQueue);
+        return new SendTargetSelector(topics == 1 ? List.of(topic) : numbered, queues, everyQueue);
     }
 
     int sizeBytes() {

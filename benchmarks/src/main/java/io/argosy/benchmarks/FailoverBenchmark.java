@@ -41,7 +41,7 @@ final class FailoverBenchmark {
         this.control = control;
     }
 
-    BenchmarkResult run(TargetTopics target, int kills) throws Exception {
+    BenchmarkResult run(SendTargetSelector target, int kills) throws Exception {
         bed.create(target);
         String topic = target.topic(0);
         List<Double> gapsMillis = new ArrayList<>();

@@ -35,7 +35,7 @@ final class LoadGenerator {
      * @param limit the total number of messages, or 0 for no limit
      */
     record LoadProfile(
-            TargetTopics target,
+            SendTargetSelector target,
             int bodyBytes,
             double ratePerSecond,
             int threads,
@@ -43,11 +43,11 @@ final class LoadGenerator {
             boolean stamped,
             long limit) {
 
-        static LoadProfile unthrottled(TargetTopics target, int bodyBytes, int threads, int inFlight) {
+        static LoadProfile unthrottled(SendTargetSelector target, int bodyBytes, int threads, int inFlight) {
             return new LoadProfile(target, bodyBytes, 0, threads, inFlight, false, 0);
         }
 
-        static LoadProfile paced(TargetTopics target, int bodyBytes, double ratePerSecond) {
+        static LoadProfile paced(SendTargetSelector target, int bodyBytes, double ratePerSecond) {
             return new LoadProfile(target, bodyBytes, ratePerSecond, 1, 0, false, 0);
         }
 

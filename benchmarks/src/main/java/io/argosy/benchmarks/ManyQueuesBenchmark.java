@@ -19,7 +19,7 @@ final class ManyQueuesBenchmark {
     }
 
     BenchmarkResult run(LoadGenerator.LoadProfile paced, LoadGenerator.LoadProfile flatOut) throws Exception {
-        TargetTopics target = paced.target();
+        SendTargetSelector target = paced.target();
         long createNanos = System.nanoTime();
         bed.create(target);
         double createSeconds = (System.nanoTime() - createNanos) / 1e9;
@@ -57,7 +57,7 @@ final class ManyQueuesBenchmark {
     }
 
     /** Kills and restarts all servers, and returns the milliseconds from the restart to the first acknowledgment. */
-    private double restart(NodeControlScript control, TargetTopics target) throws Exception {
+    private double restart(NodeControlScript control, SendTargetSelector target) throws Exception {
         control.run("kill", "all");
         bed.printProgress("killed all, starting them again");
         long startNanos = System.nanoTime();

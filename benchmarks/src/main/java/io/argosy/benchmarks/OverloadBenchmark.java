@@ -20,7 +20,7 @@ final class OverloadBenchmark {
 
     BenchmarkResult run(LoadGenerator.LoadProfile peakShape, Driver impatient, int producers, double factor)
             throws Exception {
-        TargetTopics target = peakShape.target();
+        SendTargetSelector target = peakShape.target();
         bed.create(target);
         double peak =
                 bed.measure(peakShape, new LoadStatistics()).slices().total().rate();

@@ -55,7 +55,7 @@ record Workload(
     }
 
     LoadGenerator.LoadProfile shape() {
-        TargetTopics target = new TargetTopics(List.of(topic), queues, everyQueue);
+        SendTargetSelector target = new SendTargetSelector(List.of(topic), queues, everyQueue);
         return new LoadGenerator.LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, false, 0);
     }
 }

@@ -42,7 +42,7 @@ public final class AdminListener implements AutoCloseable {
     private final BlockingRpcExecutor userThreads;
     private final ServerServiceDefinition forUsers;
     private final PeerAdminClient leaderAdmin;
-    private final FeatureLevelCommands features;
+    private final FeatureLevelHandler features;
 
     /**
      * Binds the admin port and starts the server.
@@ -60,7 +60,7 @@ public final class AdminListener implements AutoCloseable {
             InstantSource clock)
             throws IOException {
         leaderAdmin = new PeerAdminClient(replicas, prover);
-        features = new FeatureLevelCommands(dependencies.leading().upgrade(), leaderAdmin);
+        features = new FeatureLevelHandler(dependencies.leading().upgrade(), leaderAdmin);
         dependencies.stops().setSender(report -> broadcastStop(dependencies.node(), leaderAdmin, report));
         NettyServerBuilder builder = PeerEndpoints.listener(listen, REQUEST_BYTES_MAX);
         authenticator.guard(builder);

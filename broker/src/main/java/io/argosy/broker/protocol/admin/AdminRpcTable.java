@@ -56,13 +56,13 @@ final class AdminRpcTable {
     AdminRpcTable(
             AdminDependencies parts,
             PeerAdminClient others,
-            FeatureLevelCommands features,
+            FeatureLevelHandler features,
             AuditRecorder changes,
             InstantSource clock) {
         this.parts = parts;
         this.others = others;
 
-        TopicCommands topics = new TopicCommands(parts, clock);
+        TopicHandler topics = new TopicHandler(parts, clock);
         row(
                 AdminGrpc.getCreateTopicMethod(),
                 topic(Action.MANAGE, CreateTopicRequest::getName),
@@ -101,7 +101,7 @@ final class AdminRpcTable {
                 topics::describeTopic);
         unaudited(AdminGrpc.getListTopicsMethod(), RequiredAccess.nothing(), topics::listTopics);
 
-        UndeleteCommands deleted = new UndeleteCommands(parts, clock);
+        UndeleteHandler deleted = new UndeleteHandler(parts, clock);
         // Runs on the leader, because a follower may not have applied a deletion that was just acknowledged.
         unaudited(AdminGrpc.getListDeletedMethod(), RequiredAccess.nothing(), atLeader(deleted::list));
         row(
@@ -126,7 +126,7 @@ final class AdminRpcTable {
                 AuditRule.ofTopic("end deleted topic"),
                 atLeader(Feature.UNDO, deleted::purgeTopic));
 
-        ConsumerGroupCommands groups = new ConsumerGroupCommands(parts, clock);
+        ConsumerGroupHandler groups = new ConsumerGroupHandler(parts, clock);
         row(
                 AdminGrpc.getConfigureGroupMethod(),
                 group(Action.MANAGE, ConfigureGroupRequest::getName),
@@ -134,7 +134,7 @@ final class AdminRpcTable {
                 withinQuota(
                         Resource.GROUP,
                         request -> request.getCreate() ? List.of(request.getName()) : List.of(),
-                        new GroupSettingCommands(parts, clock)::configure));
+                        new GroupSettingHandler(parts, clock)::configure));
         row(
                 AdminGrpc.getDeleteGroupMethod(),
                 group(Action.MANAGE, DeleteGroupRequest::getName),
@@ -162,7 +162,7 @@ final class AdminRpcTable {
                         group(request.getDryRun() ? Action.DESCRIBE : Action.MANAGE, request.getGroup()),
                         topic(Action.DESCRIBE, request.getTopic()))),
                 AuditRule.ofGroup("seek", SeekGroupRequest::getDryRun),
-                atLeader(Feature.ATTEMPTS, new OffsetResetCommands(parts)::seek));
+                atLeader(Feature.ATTEMPTS, new OffsetResetHandler(parts)::seek));
         unaudited(
                 AdminGrpc.getListClientsMethod(),
                 groupIfNamed(ListClientsRequest::getGroup),
@@ -187,7 +187,7 @@ final class AdminRpcTable {
                 groupIfNamed(ExplainMessageRequest::getGroup),
                 (request, call) -> messages.explain(request, call.answers()));
 
-        RedriveCommands letters = new RedriveCommands(parts);
+        DeadLetterHandler letters = new DeadLetterHandler(parts);
         unaudited(
                 AdminGrpc.getListDeadLettersMethod(),
                 RequiredAccess.rights(request -> conditional(
@@ -216,7 +216,7 @@ final class AdminRpcTable {
                 AuditRule.ofGroup("make a dead letter"),
                 letters::bury);
 
-        DelayedMessageCommands timers = new DelayedMessageCommands(parts, clock);
+        DelayedMessageHandler timers = new DelayedMessageHandler(parts, clock);
         unaudited(
                 AdminGrpc.getListTimersMethod(),
                 RequiredAccess.rights(request -> request.getTopic().isEmpty()
@@ -233,7 +233,7 @@ final class AdminRpcTable {
                 AuditRule.of("recall message"),
                 timers::recall);
 
-        TransactionCommands transactions = new TransactionCommands(parts, clock);
+        TransactionHandler transactions = new TransactionHandler(parts, clock);
         unaudited(AdminGrpc.getListTransactionsMethod(), RequiredAccess.nothing(), transactions::list);
         row(
                 AdminGrpc.getFinishTransactionMethod(),
@@ -246,12 +246,12 @@ final class AdminRpcTable {
         unaudited(AdminGrpc.getScrubMethod(), RequiredAccess.clusterSecret(), replica::scrub);
         maintenance(AdminGrpc.getBootstrapMethod(), "found broker group", replica::bootstrap);
 
-        ProcessControlCommands controls = new ProcessControlCommands(parts.controls());
+        ProcessControlHandler controls = new ProcessControlHandler(parts.controls());
         maintenance(AdminGrpc.getDrainMethod(), "drain replica", controls::drain);
         maintenance(AdminGrpc.getSetLogLevelMethod(), "set log level", controls::setLogLevel);
         maintenance(AdminGrpc.getReloadMethod(), "reload configuration", controls::reload);
 
-        RaftMembershipCommands replicas = new RaftMembershipCommands(parts, features);
+        RaftMembershipHandler replicas = new RaftMembershipHandler(parts, features);
         row(
                 AdminGrpc.getChangeMembershipMethod(),
                 RequiredAccess.clusterSecret(),
@@ -265,7 +265,7 @@ final class AdminRpcTable {
                 AuditRule.of("raise feature level"),
                 features::raise);
 
-        BrokerGroupDrainCommands stages = new BrokerGroupDrainCommands(parts, clock);
+        BrokerGroupDrainHandler stages = new BrokerGroupDrainHandler(parts, clock);
         row(
                 AdminGrpc.getChangeStageMethod(),
                 RequiredAccess.superuser(),
@@ -274,7 +274,7 @@ final class AdminRpcTable {
         // Requires a superuser, because the response names all topics and consumer groups.
         unaudited(AdminGrpc.getDescribeLeftMethod(), RequiredAccess.superuser(), atLeader(stages::describeLeft));
 
-        ClusterSettingsCommands settings = new ClusterSettingsCommands(parts, clock);
+        ClusterSettingsHandler settings = new ClusterSettingsHandler(parts, clock);
         UserSecretEncryptor secrets = new UserSecretEncryptor(parts.cluster());
         unaudited(AdminGrpc.getDescribeSettingsMethod(), RequiredAccess.superuser(), settings::describe);
         row(
@@ -356,7 +356,7 @@ final class AdminRpcTable {
     }
 
     private static List<String> restoredName(UndeleteRequest request) {
-        return List.of(UndeleteCommands.newName(request));
+        return List.of(UndeleteHandler.newName(request));
     }
 
     /** Wraps a handler so that it runs on the leader. */
@@ -395,7 +395,7 @@ final class AdminRpcTable {
     private static RequiredAccess<UndeleteRequest> toUndelete(Resource resource, Action toWrite) {
         return RequiredAccess.rights(request -> {
             String from = request.getName();
-            String to = UndeleteCommands.newName(request);
+            String to = UndeleteHandler.newName(request);
             AccessPermission manage = new AccessPermission(Action.MANAGE, resource, from, false);
             return to.equals(from)
                     ? List.of(manage)

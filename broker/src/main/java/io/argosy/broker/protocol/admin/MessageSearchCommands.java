@@ -111,7 +111,7 @@ final class MessageSearchCommands {
         answer(answers, response::setStatus, response::build, () -> {
             Optional<TopicView> topic = topics.topic(request.getTopic());
             if (request.getMessageId().isEmpty() && topic.isEmpty() && !isInAllTopics(request)) {
-                return TopicCommands.noSuchTopic(request.getTopic());
+                return TopicHandler.noSuchTopic(request.getTopic());
             }
             MessageSearch.Page page = messages.find(new MessageSearchQuery(
                     request.getMessageId(),

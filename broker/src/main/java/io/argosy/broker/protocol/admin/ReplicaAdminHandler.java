@@ -33,11 +33,11 @@ final class ReplicaAdminHandler {
     private static final int LOSSES_MAX = 100;
 
     private final AdminDependencies dependencies;
-    private final FeatureLevelCommands features;
+    private final FeatureLevelHandler features;
     private final InstantSource clock;
     private final long startedMillis;
 
-    ReplicaAdminHandler(AdminDependencies dependencies, FeatureLevelCommands features, InstantSource clock) {
+    ReplicaAdminHandler(AdminDependencies dependencies, FeatureLevelHandler features, InstantSource clock) {
         this.dependencies = dependencies;
         this.features = features;
         this.clock = clock;

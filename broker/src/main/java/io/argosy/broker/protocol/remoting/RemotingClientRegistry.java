@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /** The remoting clients that have sent a heartbeat to this replica, by name and by producer group. Thread-safe. */
 final class RemotingClientRegistry {
 
-    final GroupSqlFilterCache filters = new GroupSqlFilterCache();
+    final GroupSqlFilterRegistry filters = new GroupSqlFilterRegistry();
     final Map<RemotingClientIdentity, RemotingClientSessions> byName = new ConcurrentHashMap<>();
 
     /** The connected producers, by the full name of their producer group. */

@@ -473,7 +473,7 @@ final class RemotingClientSessions implements RemotingClientState {
         private Optional<RemotingRequest> watching = Optional.empty();
         private Optional<RemotingRequest> opener = Optional.empty();
         private boolean ended;
-        /** The full name of the consumer group under which {@link GroupSqlFilterCache} has this session. */
+        /** The full name of the consumer group under which {@link GroupSqlFilterRegistry} has this session. */
         private Optional<String> filtersOf = Optional.empty();
 
         private List<String> members = List.of();

@@ -73,7 +73,7 @@ final class WatchedParts implements AutoCloseable {
         return new AdminRpcTable(
                 parts,
                 others,
-                new FeatureLevelCommands(parts.leading().upgrade(), others),
+                new FeatureLevelHandler(parts.leading().upgrade(), others),
                 new AuditRecorder(parts, others, CLOCK),
                 CLOCK);
     }

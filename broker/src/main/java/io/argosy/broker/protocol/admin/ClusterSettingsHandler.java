@@ -25,7 +25,7 @@ import java.util.Optional;
  * Handles the admin requests for cluster settings, such as users and permissions. Any replica serves reads. Changes are
  * executed by the leader of the one broker group that owns the settings (their home group).
  */
-record ClusterSettingsCommands(AdminDependencies parts, InstantSource clock) {
+record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
 
     /**
      * The maximum number of missing permissions that one response lists. If there are more, the operator grants the
@@ -90,7 +90,7 @@ record ClusterSettingsCommands(AdminDependencies parts, InstantSource clock) {
         return parts.state()
                 .settings()
                 .current()
-                .flatMap(ClusterSettingsCommands::content)
+                .flatMap(ClusterSettingsHandler::content)
                 .orElse(ClusterSettings.getDefaultInstance());
     }
 
@@ -100,7 +100,7 @@ record ClusterSettingsCommands(AdminDependencies parts, InstantSource clock) {
         response.setSinceMillis(missing.sinceMillis()).setIncomplete(missing.isIncomplete());
         missing.list().stream()
                 .limit(MISSING_MAX)
-                .map(ClusterSettingsCommands::toProto)
+                .map(ClusterSettingsHandler::toProto)
                 .forEach(response::addRights);
         if (request.getForget()) {
             missing.reset();

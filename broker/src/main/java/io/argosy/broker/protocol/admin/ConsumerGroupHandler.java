@@ -46,9 +46,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Handles the admin requests that list, describe and delete consumer groups, or remove a group's topics and filters.
  */
-record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
+record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
 
-    private static final Logger log = LoggerFactory.getLogger(ConsumerGroupCommands.class);
+    private static final Logger log = LoggerFactory.getLogger(ConsumerGroupHandler.class);
 
     private static final int FAILING_OF_QUEUE_MAX = 10;
 
@@ -129,7 +129,7 @@ record ConsumerGroupCommands(AdminDependencies parts, InstantSource clock) {
                 .setName(found.get().name())
                 .addAllClientIds(clients(found.get()))
                 .putAllInFlightByClient(largestHolders(found.get()))
-                .setSettings(GroupSettingCommands.info(parts.state(), request.getName()))
+                .setSettings(GroupSettingHandler.info(parts.state(), request.getName()))
                 .addAllFilters(filters(found.get()))
                 .addAllRefusedFilters(rejected)
                 .setGroupId(found.get().groupId())

@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
  * Handles the admin requests that show the broker group's feature level (comparable to Kafka's metadata version), keep
  * it from rising, or raise it. Also checks that a new replica supports that level.
  */
-record FeatureLevelCommands(FeatureLevelComponents upgrade, PeerAdminClient others) {
+record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient others) {
 
-    private static final Logger log = LoggerFactory.getLogger(FeatureLevelCommands.class);
+    private static final Logger log = LoggerFactory.getLogger(FeatureLevelHandler.class);
 
     void describe(DescribeReplicaResponse.Builder response) {
         response.setFeatureLevel(upgrade.hold().level())
@@ -44,7 +44,7 @@ record FeatureLevelCommands(FeatureLevelComponents upgrade, PeerAdminClient othe
     /** Asks another replica for its feature level. A version that reports none counts as the lowest level. */
     CompletableFuture<Integer> fetchLevel(ReplicaId member) {
         return others.send(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
-                .thenApply(FeatureLevelCommands::level);
+                .thenApply(FeatureLevelHandler::level);
     }
 
     private static int level(DescribeReplicaResponse answer) {

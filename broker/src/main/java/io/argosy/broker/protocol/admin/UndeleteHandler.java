@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  * names but log entries use IDs, so a request is rejected unless its ID and name match. All requests run on the leader,
  * which has the latest state.
  */
-record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
+record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
 
     private static final String TOPIC = "topic";
     private static final String GROUP = "group";
@@ -146,7 +146,7 @@ record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
 
     private UndeleteResponse.Builder withTransactions(int topicId) {
         PendingMessageCounter.TopicCounts waiting =
-                new PendingMessageCounter(parts.state().pending(), DelayedMessageCommands.LOOKUPS_MAX).ofTopic(topicId);
+                new PendingMessageCounter(parts.state().pending(), DelayedMessageHandler.LOOKUPS_MAX).ofTopic(topicId);
         return UndeleteResponse.newBuilder()
                 .setOpenTransactions(waiting.transactions())
                 .setMoreWaiting(waiting.more());
@@ -202,7 +202,7 @@ record UndeleteCommands(AdminDependencies parts, InstantSource clock) {
                         group.groupId() == request.getId() && group.name().equals(request.getName()))) {
             call.end(okIfRestored(
                     GROUP, request, parts.state().progress().group(name).map(GroupView::groupId)));
-        } else if (!ConsumerGroupCommands.rejectIfConnected(parts, name, call)) {
+        } else if (!ConsumerGroupHandler.rejectIfConnected(parts, name, call)) {
             if (request.getDryRun()) {
                 call.end(AdminResponses.OK);
                 return;

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /** Handles the admin requests that list, count and recall delayed messages. */
-record DelayedMessageCommands(AdminDependencies parts, InstantSource clock) {
+record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
 
     private static final int BUCKETS_MAX = 10_000;
 
@@ -44,7 +44,7 @@ record DelayedMessageCommands(AdminDependencies parts, InstantSource clock) {
     private void listHere(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
         Optional<TopicView> topic = parts.topics().topic(request.getTopic());
         if (!request.getTopic().isEmpty() && topic.isEmpty()) {
-            call.end(TopicCommands.noSuchTopic(request.getTopic()));
+            call.end(TopicHandler.noSuchTopic(request.getTopic()));
             return;
         }
         MessageRedactionPolicy rights = new MessageRedactionPolicy(AdminCaller.current(), parts.topics());

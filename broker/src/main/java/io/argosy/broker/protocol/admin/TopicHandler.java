@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
-import static io.argosy.broker.protocol.admin.DelayedMessageCommands.LOOKUPS_MAX;
+import static io.argosy.broker.protocol.admin.DelayedMessageHandler.LOOKUPS_MAX;
 
 import io.argosy.broker.protocol.admin.PendingMessageCounter.TopicCounts;
 import io.argosy.broker.state.command.ConfigureTopic;
@@ -49,7 +49,7 @@ import java.util.stream.IntStream;
  * Handles the admin requests that create, alter, delete, list and describe topics, or extend (spread) a topic to
  * another broker group.
  */
-record TopicCommands(AdminDependencies parts, InstantSource clock) {
+record TopicHandler(AdminDependencies parts, InstantSource clock) {
 
     /**
      * The number of queues sampled for a topic's newest message. Each costs a store lookup, and producers use all

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
  * Handles the admin requests that affect only this process: drain, set log level and reload. Their effects are not
  * persisted.
  */
-final class ProcessControlCommands {
+final class ProcessControlHandler {
 
-    private static final Logger log = LoggerFactory.getLogger(ProcessControlCommands.class);
+    private static final Logger log = LoggerFactory.getLogger(ProcessControlHandler.class);
 
     /** The duration of a drain. It expires so that a replica that nobody undrains can become leader again. */
     private static final Duration DRAIN = Duration.ofHours(1);
@@ -27,7 +27,7 @@ final class ProcessControlCommands {
     /** Empty if the broker is embedded in a program that does not use Logback. */
     private final Optional<LogLevelOverrides> levels;
 
-    ProcessControlCommands(AdminDependencies.ProcessControls controls) {
+    ProcessControlHandler(AdminDependencies.ProcessControls controls) {
         this.controls = controls;
         this.levels = LoggerFactory.getILoggerFactory().getClass().getName().contains(".logback.")
                 ? Optional.of(new LogLevelOverrides(controls.timers()))

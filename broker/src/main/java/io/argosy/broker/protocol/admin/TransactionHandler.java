@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Handles the admin requests that list, commit and roll back open transactions. */
-record TransactionCommands(AdminDependencies parts, InstantSource clock) {
+record TransactionHandler(AdminDependencies parts, InstantSource clock) {
 
     /**
      * Lists the open transactions. Only the leader knows their status checks, so without a leader the response contains
@@ -34,7 +34,7 @@ record TransactionCommands(AdminDependencies parts, InstantSource clock) {
             if (request.getParked() && !parked) {
                 return false; // All remaining transactions are younger.
             }
-            if (response.getTransactionsCount() == limit || looks[0]++ == DelayedMessageCommands.LOOKUPS_MAX) {
+            if (response.getTransactionsCount() == limit || looks[0]++ == DelayedMessageHandler.LOOKUPS_MAX) {
                 more[0] = true;
                 return false;
             }

@@ -31,9 +31,9 @@ import org.slf4j.LoggerFactory;
  * Handles the admin requests that list and redrive dead-letter messages, or move a message to the dead-letter queue
  * manually.
  */
-record RedriveCommands(AdminDependencies parts) {
+record DeadLetterHandler(AdminDependencies parts) {
 
-    private static final Logger log = LoggerFactory.getLogger(RedriveCommands.class);
+    private static final Logger log = LoggerFactory.getLogger(DeadLetterHandler.class);
 
     private static final int AT_ONCE_MAX = 100;
 
@@ -54,7 +54,7 @@ record RedriveCommands(AdminDependencies parts) {
                         call.respond(ListDeadLettersResponse.newBuilder()
                                 .setStatus(OK)
                                 .addAllLetters(page.letters().stream()
-                                        .map(RedriveCommands::info)
+                                        .map(DeadLetterHandler::info)
                                         .toList())
                                 .setNextOffset(page.next())
                                 .addAllEndOffsets(page.ends())

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Handles the admin requests that change the Raft membership or transfer leadership. The leader executes them. */
-record RaftMembershipCommands(AdminDependencies parts, FeatureLevelCommands features) {
+record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler features) {
 
-    private static final Logger log = LoggerFactory.getLogger(RaftMembershipCommands.class);
+    private static final Logger log = LoggerFactory.getLogger(RaftMembershipHandler.class);
 
     void changeMembership(ChangeMembershipRequest request, AdminCall<ChangeMembershipResponse> call) {
         log.info("membership change requested group={} request={}", parts.groupName(), request);

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.proto.v1.ListTransactionsRequest;
 import org.junit.jupiter.api.Test;
 
-class TransactionCommandsTest {
+class TransactionHandlerTest {
 
     private static String note(int asked, int listed, boolean more) {
-        return TransactionCommands.listed(
+        return TransactionHandler.listed(
                         ListTransactionsRequest.newBuilder().setLimit(asked).build(), listed, more)
                 .getMessage();
     }

@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Handles the admin request that resets a consumer group's offsets or skips messages. */
-record OffsetResetCommands(AdminDependencies parts) {
+record OffsetResetHandler(AdminDependencies parts) {
 
-    private static final Logger log = LoggerFactory.getLogger(OffsetResetCommands.class);
+    private static final Logger log = LoggerFactory.getLogger(OffsetResetHandler.class);
 
     void seek(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
         // The group may have just started consuming, so wait for its pending writes.
@@ -78,7 +78,7 @@ record OffsetResetCommands(AdminDependencies parts) {
                     + "; list the consumer groups with 'argosy group list', or create it with 'argosy group create'"));
         }
         if (topic.isEmpty()) {
-            return Optional.of(TopicCommands.noSuchTopic(request.getTopic()));
+            return Optional.of(TopicHandler.noSuchTopic(request.getTopic()));
         }
         int queues = topic.get().queueCount();
         return request.hasQueueId() && (request.getQueueId() < 0 || request.getQueueId() >= queues)

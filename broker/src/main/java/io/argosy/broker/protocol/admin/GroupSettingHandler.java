@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Handles the admin request that creates a consumer group or changes its settings. */
-record GroupSettingCommands(AdminDependencies parts, InstantSource clock) {
+record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
 
     private static final int ATTEMPTS_MAX = 1000;
     private static final int DELAYS_MAX = 64;

@@ -14,7 +14,7 @@ import io.argosy.server.session.ClientKind;
 import java.time.InstantSource;
 
 /** Handles the admin requests that drain, undrain and remove a broker group. They run on the group's leader. */
-final class BrokerGroupDrainCommands {
+final class BrokerGroupDrainHandler {
     private final AdminDependencies dependencies;
     private final InstantSource clock;
     private final BrokerGroupLifecycle stage;
@@ -22,7 +22,7 @@ final class BrokerGroupDrainCommands {
     /** The index of the last applied entry, or 0 before the first. */
     private volatile long appliedIndex;
 
-    BrokerGroupDrainCommands(AdminDependencies dependencies, InstantSource clock) {
+    BrokerGroupDrainHandler(AdminDependencies dependencies, InstantSource clock) {
         this.dependencies = dependencies;
         this.clock = clock;
         this.stage = dependencies.topics().lifecycle();
@@ -42,7 +42,7 @@ final class BrokerGroupDrainCommands {
                 dependencies.state(),
                 dependencies.leading().clients().subscriptionsByGroup(),
                 dependencies.groupName(),
-                DelayedMessageCommands.LOOKUPS_MAX);
+                DelayedMessageHandler.LOOKUPS_MAX);
         long knownMillis = stage.propagatedMillis();
         long producers = stage.current() == BrokerGroupStage.LEAVING && clock.millis() < knownMillis ? producers() : 0;
         if (producers > 0) {

@@ -13,7 +13,7 @@ import java.util.Optional;
  * before its first heartbeat. The subscriptions belong to the members' sessions, which {@link SessionMemoryBudget} charges
  * for them. Thread-safe.
  */
-final class GroupSqlFilterCache {
+final class GroupSqlFilterRegistry {
 
     private record Member(Object session, Subscription subscription) {}
 

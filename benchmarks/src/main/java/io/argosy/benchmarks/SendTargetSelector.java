@@ -9,14 +9,14 @@ import java.util.List;
  * @param queues the number of queues of each topic
  * @param everyQueue true to send to all queues in round-robin order, false to let the client choose
  */
-record TargetTopics(List<String> topics, int queues, boolean everyQueue) {
+record SendTargetSelector(List<String> topics, int queues, boolean everyQueue) {
 
-    TargetTopics {
+    SendTargetSelector {
         topics = List.copyOf(topics);
     }
 
-    static TargetTopics of(String topic, int queues) {
-        return new TargetTopics(List.of(topic), queues, false);
+    static SendTargetSelector of(String topic, int queues) {
+        return new SendTargetSelector(List.of(topic), queues, false);
     }
 
     String topic(long number) {
