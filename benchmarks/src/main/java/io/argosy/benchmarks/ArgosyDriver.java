@@ -158,8 +158,8 @@ final class ArgosyDriver implements Driver {
     }
 
     /**
-     * Creates the topic if the cluster secret is available. Otherwise, the first message auto-creates it with the
-     * default queue count.
+     * Creates the topic if the benchmark was given the cluster secret, which authorizes admin requests. Otherwise does
+     * nothing, and the broker auto-creates the topic with the default queue count on the first send.
      */
     @Override
     public void createTopic(String topic, int queues) throws Exception {
@@ -212,7 +212,7 @@ final class ArgosyDriver implements Driver {
     private record ProducerSender(ArgosyClient client, Producer producer, Kind kind, AtomicInteger sent)
             implements Sender {
 
-        /** The number of message groups, which are used in round-robin order. */
+        /** The number of message groups (ordering keys) over which FIFO messages are spread in round-robin order. */
         private static final int GROUPS = 1000;
 
         private static final Duration DELAY = Duration.ofMinutes(1);
@@ -243,8 +243,8 @@ final class ArgosyDriver implements Driver {
         }
 
         /**
-         * Returns a sender that fetches each topic's route first, because a non-blocking producer would not wait for
-         * the route.
+         * Returns a sender that looks up a topic's queues before its first send to that topic. A producer that is
+         * configured never to block would not wait for this metadata by itself.
          */
         Sender prefetchingRoutes() {
             Set<String> known = ConcurrentHashMap.newKeySet();
@@ -329,8 +329,8 @@ final class ArgosyDriver implements Driver {
         thread.setDaemon(true);
         thread.start();
         return () -> {
-            // Closing also ends the current poll. It runs on its own thread, so that a hang cannot lose the benchmark's
-            // result.
+            // Closing the consumer also ends its current poll. A separate thread closes it, so that the benchmark still
+            // reports its result if closing hangs.
             Thread closing = new Thread(
                     () -> {
                         consumer.close();
@@ -363,7 +363,7 @@ final class ArgosyDriver implements Driver {
                 for (ReceivedMessage message : messages) {
                     receiver.accept(message.bodyBuffer());
                 }
-                // This is the default auto-commit interval of Kafka's consumer.
+                // Commit offsets every 5 seconds, which is the default auto-commit interval of Kafka's consumer.
                 if (System.nanoTime() - commitNanos > Duration.ofSeconds(5).toNanos()) {
                     consumer.commit();
                     commitNanos = System.nanoTime();

@@ -13,7 +13,8 @@ final class BacklogImpactBenchmark {
 
     private static final double FIRST_MESSAGE_SECONDS_MAX = 60;
     /**
-     * The warm-up for the code that reads old messages. It is short, because the backlog must outlast the measurement.
+     * How long the consumers read the backlog before the measurement starts. This warm-up is short, so that the backlog
+     * does not run out during the measurement.
      */
     private static final double DRAIN_WARM_UP_SECONDS = 10;
 
@@ -24,8 +25,8 @@ final class BacklogImpactBenchmark {
     }
 
     /**
-     * @param paced the fixed-rate load that runs throughout
-     * @param fill the load that creates the backlog, with a message limit
+     * @param paced the fixed-rate send load whose latency is measured
+     * @param fill the send load that writes the backlog; its message limit is the size of the backlog
      */
     BenchmarkResult run(LoadGenerator.LoadProfile paced, LoadGenerator.LoadProfile fill) throws Exception {
         bed.create(paced.target());

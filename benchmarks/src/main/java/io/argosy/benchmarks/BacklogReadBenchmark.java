@@ -34,7 +34,7 @@ final class BacklogReadBenchmark {
             bed.printProgress(
                     "%,12.0f/s, the first message after %,.0f ms%s",
                     drained.slice.rate(), drained.firstMillis, drained.slice.quiet() ? "" : "  noisy");
-            // The first pass only warms up the client.
+            // The first read of the topic only warms up the client, so it is not reported unless it is the only read.
             if (i > 1 || times == 1) {
                 slices.add(drained.slice);
                 first.add(drained.firstMillis);
@@ -48,7 +48,11 @@ final class BacklogReadBenchmark {
                 .withMemory(bed.meter().residentMebibytes());
     }
 
-    /** @param slice the interval from the first message to the last */
+    /**
+     * The result of reading the whole topic once.
+     *
+     * @param slice the message count and CPU use between the arrival of the first message and of the last
+     */
     private record Drained(IntervalMeasurements slice, double firstMillis) {}
 
     private Drained drain(SendTargetSelector target, long expected) throws Exception {

@@ -29,7 +29,8 @@ final class BenchOverloadCommand extends BaseBenchmarkCommand.WithTarget {
         parameters.put("producers", Integer.toString(producers));
         parameters.put("factor", Double.toString(factor));
         return bed.run(parameters, on -> {
-            // A blocking producer could not offer more than the peak rate.
+            // Use producers that fail instead of blocking when their buffer is full. Blocking would slow them down to
+            // the cluster's peak throughput, so there would be no overload.
             try (Driver impatient = bed.open(Map.of("maxBlockMillis", "0"))) {
                 return new OverloadBenchmark(on).run(peak, impatient, producers, factor);
             }

@@ -14,7 +14,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The {@code plan} command, which prints the steps for {@code scripts/bench.sh}. It is not part of {@code argosy}. */
+/**
+ * The {@code plan} command, which prints the benchmark runs that {@code scripts/bench.sh} then executes. The
+ * {@code argosy} command-line tool does not offer this command.
+ */
 @Command(
         name = "plan",
         description = "Prints the benchmark runs for scripts/bench.sh to execute.",

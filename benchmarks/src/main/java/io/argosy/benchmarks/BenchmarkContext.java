@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
 
 /**
- * The environment of one benchmark run: the driver, the resource meter and the timing. Closing it deletes the topics
- * that it created.
+ * The environment of one benchmark run: the client of the system under test, the CPU and memory meter, and the warm-up
+ * and measurement durations. Closing the context deletes the topics that were created through it.
  */
 record BenchmarkContext(
         Driver driver,
@@ -29,7 +29,7 @@ record BenchmarkContext(
         this(driver, meter, timing, control, new ArrayList<>());
     }
 
-    /** Creates the target's topics. */
+    /** Creates the topics that {@code target} sends to, and remembers them for deletion after the benchmark. */
     void create(SendTargetSelector target) throws Exception {
         for (String topic : target.topics()) {
             driver.createTopic(topic, target.queues());
@@ -37,7 +37,9 @@ record BenchmarkContext(
         }
     }
 
-    /** Starts consuming each of the target's topics in a new consumer group; see {@link Driver#consumer}. */
+    /**
+     * Starts consuming each topic that {@code target} sends to, in a new consumer group; see {@link Driver#consumer}.
+     */
     Closeable consume(SendTargetSelector target, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
         Closeable all = () -> {};
         try {
@@ -73,8 +75,10 @@ record BenchmarkContext(
     }
 
     /**
-     * @param slices the measurement intervals
-     * @param latencies the latencies of the intervals that are included in the result, in nanoseconds
+     * The outcome of measuring a running load.
+     *
+     * @param slices the message counts and CPU use of each measurement interval
+     * @param latencies the latencies in nanoseconds, from only those intervals that count toward the benchmark result
      */
     record Measured(MeasurementSeries slices, Histogram latencies) {}
 
@@ -87,7 +91,7 @@ record BenchmarkContext(
         return measureWarm(counters);
     }
 
-    /** Runs the load with a sender of its own, and measures it after the warm-up. */
+    /** Creates a producer, sends the given load through it, and measures that load after the warm-up time. */
     Measured measure(LoadGenerator.LoadProfile shape, LoadStatistics counters) throws Exception {
         try (Driver.Sender sender = driver.sender()) {
             LoadGenerator load = LoadGenerator.start(shape, List.of(sender), counters);

@@ -184,7 +184,10 @@ final class BenchmarkOptions {
         return new WarmUpAndMeasureTimes(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
     }
 
-    /** Opens another driver for the system, with additional driver options. */
+    /**
+     * Opens a new driver (client adapter) for the system under test, with the command line's driver options plus
+     * {@code more}.
+     */
     Driver open(Map<String, String> more) throws Exception {
         Driver.Provider provider = ServiceLoader.load(Driver.Provider.class).stream()
                 .map(ServiceLoader.Provider::get)
@@ -206,7 +209,8 @@ final class BenchmarkOptions {
     }
 
     /**
-     * Fails with a usage error unless the server processes are known, which measuring their CPU and memory requires.
+     * Fails with a usage error unless the process IDs of the servers are known. They are needed to measure the servers'
+     * CPU and memory use.
      */
     void requirePids() {
         if (pids().isEmpty()) {
@@ -226,7 +230,10 @@ final class BenchmarkOptions {
                                 "--control is required: pass a program that kills and restarts nodes, such as scripts/cluster.sh"));
     }
 
-    /** Returns a directory on the servers' disk if that is known, and otherwise the working directory. */
+    /**
+     * Returns the directory with the servers' PID files, which is assumed to be on the servers' disk, or the working
+     * directory if there is none.
+     */
     Path serversDirectory() {
         return pids().orElse(Path.of("."));
     }
@@ -253,7 +260,7 @@ final class BenchmarkOptions {
 
     /**
      * Returns an option's value from the first source that has one: the arguments of this subcommand, the arguments
-     * before {@code bench}, or the defaults.
+     * before the word {@code bench}, or the defaults from the environment and the connection profile.
      */
     private Optional<String> given(@Nullable String here, String option) {
         return Optional.ofNullable(here)
@@ -263,7 +270,8 @@ final class BenchmarkOptions {
     }
 
     /**
-     * Returns the option defaults. They are read once, so that a profile change cannot switch clusters during a run.
+     * Returns the default connection options, from the environment and the user's connection profile. They are read
+     * once, so that editing the profile cannot redirect a running benchmark to another cluster.
      */
     private ConnectionOptionDefaults defaults() {
         if (defaults == null) {

@@ -7,8 +7,8 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Computes the steps that {@code scripts/bench.sh} executes: the benchmarks of each system in turn, repeated for each
- * run.
+ * Computes the list of benchmark invocations that {@code scripts/bench.sh} executes. The list has all benchmarks of one
+ * system, then those of the next, and this sequence is repeated as often as the user requested.
  */
 final class BenchmarkPlanner {
 
@@ -19,7 +19,10 @@ final class BenchmarkPlanner {
     private static final int COUNTED_SECONDS_MIN = 8;
     private static final int START_SECONDS = 25;
     private static final int CLUSTER_WARM_UP_SECONDS = 30;
-    /** The cluster configurations, in the order in which they run. */
+    /**
+     * The clusters to benchmark, each as {@code system/server configuration}, in the order in which they are
+     * benchmarked.
+     */
     private static final List<String> CLUSTERS = List.of(
             "machine/none",
             "argosy/fsync",
@@ -53,7 +56,7 @@ final class BenchmarkPlanner {
         }
     }
 
-    /** A benchmark that already has a result and is skipped. */
+    /** Identifies a benchmark run whose result is already in the results directory, so that the planner skips it. */
     record CompletedRun(String row, String contestant, int run) {}
 
     /**
@@ -70,7 +73,9 @@ final class BenchmarkPlanner {
             int timeoutSeconds,
             List<String> arguments) {
 
-        /** Returns the step as tab-separated fields for the script. */
+        /**
+         * Returns this benchmark invocation as a line of tab-separated fields, which {@code scripts/bench.sh} parses.
+         */
         String line() {
             return String.join(
                     "\t",
@@ -87,7 +92,11 @@ final class BenchmarkPlanner {
 
     private record Task(BenchmarkScenario row, BenchmarkedConfiguration contestant) {
 
-        /** @param warm whether the previous scenario left a reusable cluster */
+        /**
+         * Returns whether this benchmark needs a newly started cluster.
+         *
+         * @param warm whether the previous benchmark left a running cluster that may be reused
+         */
         boolean startsCluster(boolean warm) {
             return !warm || row.cluster() != ClusterReuse.SHARED;
         }
@@ -148,7 +157,10 @@ final class BenchmarkPlanner {
         return tasks;
     }
 
-    /** Returns the factor, from 0 to 1, by which the durations must be scaled to fit the time budget. */
+    /**
+     * Returns the factor, from 0 to 1, by which the warm-up and measurement durations must be scaled so that all
+     * benchmarks finish within the user's time limit.
+     */
     private static double share(Selection wish, Set<CompletedRun> done) {
         if (wish.minutes == 0) {
             return 1;

@@ -19,7 +19,10 @@ final class BenchmarkReport {
         this.entries = List.copyOf(entries);
     }
 
-    /** Returns the runs of one configuration in a scenario. A repeated run replaces the earlier result. */
+    /**
+     * Returns the results of all runs of one system configuration ({@code contestant}) in one scenario ({@code row}).
+     * If two results have the same run number, only the later one is returned.
+     */
     private List<Entry> runs(String row, String contestant) {
         List<Entry> all = entries.stream()
                 .filter(entry -> entry.row().equals(row) && entry.contestant().equals(contestant))
@@ -110,8 +113,8 @@ final class BenchmarkReport {
     }
 
     /**
-     * Returns whether other processes disturbed every measurement interval of some run of the scenario, which makes the
-     * results unreliable.
+     * Returns whether the scenario's results are unreliable because, in at least one run, other processes loaded the
+     * machine during every measurement interval.
      */
     private boolean noisy(String row) {
         return entries.stream()

@@ -23,7 +23,7 @@ final class BenchmarkResultFiles {
 
     private BenchmarkResultFiles() {}
 
-    /** The fields of a result that the report uses. */
+    /** One stored benchmark result, reduced to the fields that the Markdown report uses. */
     record Entry(
             String row,
             String contestant,

@@ -30,7 +30,7 @@ record BenchmarkScenario(
         SHARED,
         /** A warmed-up cluster that is discarded afterward. */
         OWN,
-        /** A cold cluster; the scenario does its own warm-up. */
+        /** A newly started cluster that is not warmed up, because the scenario does its own warm-up. */
         NEW
     }
 
@@ -107,8 +107,8 @@ record BenchmarkScenario(
                 List.of("messagesPerSecond", "megabytesPerSecond", "firstMessageMillis"),
                 180,
                 contestant -> {
-                    // Two configurations get a smaller backlog: RocketMQ because it does not free disk space, and the
-                    // RocketMQ gRPC client because it writes the backlog slowly.
+                    // Two configurations get a smaller backlog. The RocketMQ server does not free disk space, and
+                    // RocketMQ's gRPC client ("official") is slow at writing the backlog.
                     String messages = contestant.system().equals("rocketmq")
                             ? "1000000"
                             : contestant.name().equals("argosy-official") ? "500000" : "2000000";
@@ -139,7 +139,8 @@ record BenchmarkScenario(
         rows.add(many("many-8", 1, 8));
         rows.add(many("many-50000", 1, 50_000));
         rows.add(manyFlatOut("many-peers-rocketmq", 15, "rocketmq", List.of()));
-        // Uses small batches, because the client keeps one batch per partition and would otherwise run out of memory.
+        // The Kafka scenario uses small batches, because Kafka's producer keeps one batch per partition and would
+        // otherwise run out of memory.
         rows.add(manyFlatOut(
                 "many-peers",
                 5,
@@ -214,7 +215,10 @@ record BenchmarkScenario(
         return clientRow(id, "classic Java client, async, " + sent + ", 1 KiB", List.of(ours, theirs), List.of());
     }
 
-    /** Returns a row that measures the throughput of one RocketMQ client against Argosy and against RocketMQ. */
+    /**
+     * Returns a scenario that measures the throughput of one RocketMQ client library, both with Argosy and with
+     * RocketMQ as the server.
+     */
     private static BenchmarkScenario clientRow(
             String id, String title, List<String> contestants, List<String> options) {
         List<String> command = plus(List.of("produce", "--queues", "8", "--slice", "4"), options);

@@ -40,7 +40,10 @@ public final class BenchmarkTopicAdmin implements AutoCloseable {
         this(client, secretFile, Optional.empty());
     }
 
-    /** @param files the CA-issued certificate, for servers that require one */
+    /**
+     * @param files the CA-issued client certificate, its key and the CA certificate, for brokers whose admin port
+     *     requires them
+     */
     BenchmarkTopicAdmin(ArgosyClient client, Path secretFile, Optional<PeerFiles> files) {
         this.client = client;
         SecureRandom random = new SecureRandom();

@@ -39,8 +39,8 @@ record BenchmarkedConfiguration(
     private static final List<String> ROCKETMQ_AT_ONCE = options("mode=async");
     private static final List<String> ROCKETMQ_SINGLE = remoting("mode=async", "4096");
     /**
-     * Batches of 64 messages, with 16,384 messages in flight. Higher values gained nothing, and lower values were much
-     * slower.
+     * The throughput options of the RocketMQ remoting client: batches of 64 messages, with 16,384 messages in flight.
+     * In measurements, higher values gained nothing and lower values were much slower.
      */
     private static final List<String> ROCKETMQ_BATCHED = remoting("mode=batch", "16384");
 
@@ -55,8 +55,8 @@ record BenchmarkedConfiguration(
             argosyRemoting("argosy-classic", ROCKETMQ_SINGLE),
             argosyRemoting("argosy-classic-batch", ROCKETMQ_BATCHED),
             kafka("kafka", "default", ALL_MEMORY, KAFKA_AT_ONCE),
-            // Kafka's default linger time since 4.0. For sparse traffic, it gives fewer requests and lower tail latency
-            // than no lingering.
+            // 5 ms is Kafka's default linger.ms since 4.0. At low message rates, it gives fewer requests and lower tail
+            // latency than a linger.ms of 0.
             kafka("kafka-linger", "default", ALL_MEMORY, options("lingerMillis=5")),
             kafka("kafka-fsync", "fsync", ALL_FSYNC, KAFKA_AT_ONCE),
             rocketmq("rocketmq-batch", ROCKETMQ_BATCHED),

@@ -46,11 +46,15 @@ final class BrokerComparisonRunner {
     }
 
     /**
-     * @param scale the factor for all durations and for the backlog size; below 1 only for a quick check of the setup
+     * The size of a broker comparison.
+     *
+     * @param rounds how often each workload is measured on each system
+     * @param scale the multiplier for all durations and for the number of backlog messages; less than 1 only for a
+     *     quick test of the setup
      */
     record Settings(int rounds, double scale) {}
 
-    /** A workload on a system, under the name that the results use. */
+    /** One workload on one broker system, with the name that identifies this pair in the result file. */
     private record Candidate(String name, ComparedSystem system, Workload workload, WarmUpPolicy warmUp) {}
 
     private interface Task {
@@ -62,7 +66,7 @@ final class BrokerComparisonRunner {
 
     private static final WarmUpPolicy ARGOSY_START = WarmUpPolicy.ofSeconds(80, 120);
     private static final WarmUpPolicy KAFKA_START = WarmUpPolicy.ofSeconds(180, 220);
-    /** The warm-up for a system that is already warm from another workload. */
+    /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
     private static final WarmUpPolicy NEXT_WORKLOAD = WarmUpPolicy.ofSeconds(20, 30);
 
     private static final Map<String, String> ARGOSY_BATCHING = Map.of("lingerMillis", "5");
@@ -74,7 +78,10 @@ final class BrokerComparisonRunner {
     private final Settings settings;
     private final Recorder recorder;
 
-    /** @param systems the systems, keyed by the names in {@link ComparisonResultLine}; the baseline is optional */
+    /**
+     * @param systems the broker systems to compare, keyed by the names in {@link ComparisonResultLine}; the baseline (a
+     *     second Argosy checkout) may be absent
+     */
     BrokerComparisonRunner(
             Map<String, ComparedSystem> systems,
             Callable<Double> diskMegabytesPerSecond,
@@ -87,8 +94,8 @@ final class BrokerComparisonRunner {
     }
 
     /**
-     * Runs the given groups of workloads. Stops each system other than Argosy as soon as no remaining group needs it;
-     * the caller stops Argosy.
+     * Runs the given groups of workloads. Stops each broker system except Argosy as soon as no remaining workload needs
+     * it. The caller must stop Argosy.
      */
     void run(List<Part> parts) throws IOException, InterruptedException {
         if (parts.contains(Part.THROUGHPUT)) {
@@ -127,7 +134,10 @@ final class BrokerComparisonRunner {
         });
     }
 
-    /** The 1 KiB throughput workload, which is also the first warm-up after a system starts. */
+    /**
+     * Returns the throughput workload with batched 1 KiB messages for the named system. This workload also serves as
+     * the first warm-up after the system starts.
+     */
     private Candidate batched(String name) {
         return name.equals(KAFKA)
                 ? new Candidate(name, system(name), Workload.of(KAFKA, KAFKA_BATCHING, "batched", 64), KAFKA_START)
@@ -136,10 +146,12 @@ final class BrokerComparisonRunner {
 
     private void latency() throws IOException, InterruptedException {
         List<Candidate> candidates = new ArrayList<>();
-        // Kafka is first, so that its throughput topic is deleted before the baseline needs disk space.
+        // Kafka runs first, so that the large topic from its throughput test is deleted before the baseline (a second
+        // Argosy checkout) needs disk space.
         for (String name : List.of(KAFKA, ARGOSY, BASELINE)) {
             if (systems.containsKey(name)) {
-                // These are the clients' default linger times. Kafka's p99 at this rate is higher without lingering.
+                // Use each client's default linger time. At 2,000 messages per second, Kafka's p99 latency is higher
+                // without lingering.
                 Map<String, String> options = Map.of("lingerMillis", name.equals(KAFKA) ? "5" : "1");
                 Workload paced = Workload.of(batched(name).workload.driver(), options, "paced", 4)
                         .withRate(2000);
@@ -161,7 +173,10 @@ final class BrokerComparisonRunner {
         });
     }
 
-    /** Each round writes its own backlog, so that the first read is not served by what an earlier read cached. */
+    /**
+     * Writes a backlog and measures how fast it is read, then measures send latency while it is read again. Each round
+     * writes a new backlog, so that its first read cannot benefit from data that an earlier read cached.
+     */
     private void drain(Candidate paced, Workload backlog, int round) throws IOException, InterruptedException {
         ComparedSystem system = paced.system;
         system.run(LoadWorkerRequest.fill(backlog, (long) (BACKLOG_MESSAGES * settings.scale)));
@@ -257,7 +272,10 @@ final class BrokerComparisonRunner {
         }
     }
 
-    /** Does nothing if the running processes are already warm for the workload. */
+    /**
+     * Warms up the candidate's system with its workload until the CPU time per message stops falling or a time limit is
+     * reached. Does nothing if the running processes were already warmed up with that workload.
+     */
     private void warmUp(ComparisonWorkload row, Candidate candidate) throws IOException, InterruptedException {
         if (candidate.system.isWarm(candidate.workload)) {
             return;

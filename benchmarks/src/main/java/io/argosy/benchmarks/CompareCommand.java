@@ -18,8 +18,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code compare}: runs a {@link BrokerComparisonRunner} for scripts/bench-compare.sh, which documents and checks the options. It
- * runs in the root of a checkout, and is not part of {@code argosy}.
+ * The {@code compare} command, which runs a {@link BrokerComparisonRunner}. It is called by scripts/bench-compare.sh,
+ * which documents and validates the options. The working directory must be the root of a checkout. The {@code argosy}
+ * command-line tool does not offer this command.
  */
 @Command(name = "compare", description = "Runs the published comparison and generates the pages that show it.")
 final class CompareCommand implements Callable<Integer> {
@@ -86,7 +87,8 @@ final class CompareCommand implements Callable<Integer> {
                                 seconds(DISK_SECONDS * scale))
                         .writerBytesPerSecond()
                 / 1e6;
-        // The script stops the clusters however this process ends, and the clients exit when their input closes.
+        // No cleanup is needed here. scripts/bench-compare.sh stops the clusters even if this process crashes, and the
+        // client processes exit when their standard input closes.
         new BrokerComparisonRunner(systems, disk, new BrokerComparisonRunner.Settings(rounds, scale), this::record)
                 .run(parts);
     }
@@ -159,7 +161,10 @@ final class CompareCommand implements Callable<Integer> {
                 "java", System.getProperty("java.version"));
     }
 
-    /** Falls back to the architecture, because {@code /proc/cpuinfo} has no model name on ARM. */
+    /**
+     * Returns the value of {@code key} in a file under {@code /proc}. Returns the CPU architecture if the key is
+     * missing, as the model name is in {@code /proc/cpuinfo} on ARM.
+     */
     private static String procValue(String file, String key) throws IOException {
         return Files.readAllLines(Path.of("/proc", file)).stream()
                 .filter(line -> line.startsWith(key))

@@ -3,20 +3,25 @@ package io.argosy.benchmarks;
 import java.io.IOException;
 import java.util.Map;
 
-/** A cluster and its client processes, as a {@link BrokerComparisonRunner} uses them. */
+/**
+ * One of the broker systems that a {@link BrokerComparisonRunner} compares: a cluster and the client processes that put
+ * load on it.
+ */
 interface ComparedSystem {
 
     /**
-     * Runs a request. Starts the cluster and the client first if they are not running.
+     * Has a client process execute one benchmark step, such as producing for some seconds. Starts the cluster and the
+     * client process first if they are not running.
      *
      * @return the measured values, keyed by the names in {@link ComparisonMetricNames}
      */
     Map<String, Double> run(LoadWorkerRequest request) throws IOException, InterruptedException;
 
     /**
-     * Waits until the machine is idle and has no dirty pages, so that the next run does not pay for the last one.
+     * Waits until the machine is idle and the page cache has no dirty pages, so that work left over from one
+     * measurement does not slow down the next.
      *
-     * @return CPU seconds that this system's servers used in the meantime
+     * @return the CPU seconds that this system's servers used during the wait
      */
     double settle() throws IOException, InterruptedException;
 

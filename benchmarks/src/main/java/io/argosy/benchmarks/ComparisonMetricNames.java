@@ -7,7 +7,7 @@ final class ComparisonMetricNames {
     static final String RATE = "messagesPerSecond";
     /** CPU time of the client and all servers per message. */
     static final String CPU = "cpuMicrosPerMessage";
-    /** The client's part of {@link #CPU}. */
+    /** CPU time of the client alone per message, which is included in {@link #CPU}. */
     static final String CLIENT_CPU = "clientCpuMicrosPerMessage";
     /** CPU time that the servers used between the end of a run and the start of the next one, per message. */
     static final String DEFERRED_CPU = "deferredCpuMicrosPerMessage";
@@ -16,9 +16,12 @@ final class ComparisonMetricNames {
     static final String P99 = "p99Millis";
     /** The number of messages in the whole run, including those sent before the measurement started. */
     static final String MESSAGES = "messages";
-    /** Sends of the whole run that failed or timed out. */
+    /**
+     * The number of sends that failed or timed out during a benchmark run, including those before the measurement
+     * started.
+     */
     static final String FAILURES = "failures";
-    /** Messages per second that the consumer read during a latency measurement. */
+    /** Messages per second that a consumer read from a backlog while send latency was being measured. */
     static final String DRAIN_RATE = "drainPerSecond";
     /** Share of the machine's CPU time that was idle while disk I/O was outstanding. */
     static final String IO_WAIT = "ioWaitPercent";
@@ -31,7 +34,7 @@ final class ComparisonMetricNames {
     static final String SECONDS = "seconds";
     /** 1 if the CPU time per message had stopped falling at the end of a warm-up, otherwise 0. */
     static final String STABLE = "stable";
-    /** Write throughput of each of three concurrent writers. */
+    /** The disk's write throughput per writer, measured with three concurrent writers. */
     static final String DISK = "megabytesPerSecond";
 
     private ComparisonMetricNames() {}

@@ -34,7 +34,10 @@ record ComparisonResultLine(
     static final String ROCKETMQ = "rocketmq";
     static final String MACHINE = "machine";
 
-    /** The kinds of line. */
+    /**
+     * What a line of the result file records: the machine's description, a warm-up, a round of measurement or a
+     * failure.
+     */
     enum Kind {
         MACHINE,
         WARM_UP,

@@ -22,7 +22,10 @@ final class ComparisonTables {
         this.language = language;
     }
 
-    /** Returns the summary table with the median and range of every row, followed by a description of the machine. */
+    /**
+     * Returns the summary table, with the median and range of each workload's results, followed by a description of the
+     * machine.
+     */
     String summary() {
         if (results.lines().isEmpty()) {
             return language.pick("No results have been recorded yet.\n", "尚未记录任何结果。\n");
@@ -50,7 +53,7 @@ final class ComparisonTables {
         return text.toString();
     }
 
-    /** Returns the summary, followed by every round of every row. */
+    /** Returns the summary table, followed by one table per workload with the results of each measurement round. */
     String all() {
         StringBuilder text = new StringBuilder(summary());
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
@@ -86,7 +89,10 @@ final class ComparisonTables {
                 ratio));
     }
 
-    /** Formats one result, including the number of failed sends, which a rate or a latency alone would hide. */
+    /**
+     * Formats the median and range of one metric as a table cell. Adds the number of failed sends, which a rate or a
+     * latency alone would hide.
+     */
     private String result(ComparisonWorkload row, String system, String figure) {
         double failed = results.of(Kind.ROUND, row, system).stream()
                 .mapToDouble(round -> round.figures().getOrDefault(ComparisonMetricNames.FAILURES, 0.0))

@@ -13,7 +13,7 @@ import static io.argosy.benchmarks.ComparisonMetricNames.RATE;
 
 import java.util.List;
 
-/** The workloads of a {@link BrokerComparisonRunner}, in the order in which the pages show them. */
+/** The workloads that a {@link BrokerComparisonRunner} measures, in the order in which the documentation shows them. */
 enum ComparisonWorkload {
     THROUGHPUT_1K(ComparisonResultLine.KAFKA),
     THROUGHPUT_100(ComparisonResultLine.KAFKA),
@@ -47,7 +47,10 @@ enum ComparisonWorkload {
         };
     }
 
-    /** Returns the metrics that are shown for every round. */
+    /**
+     * Returns the metrics that form the columns of this workload's detailed table, which has one row per measurement
+     * round.
+     */
     List<String> columns() {
         return switch (this) {
             case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS ->

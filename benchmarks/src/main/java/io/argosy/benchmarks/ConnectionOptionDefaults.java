@@ -8,7 +8,10 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Provides default values for the connection and authentication options that a command line omits. */
 public interface ConnectionOptionDefaults {
 
-    /** A root command that provides more defaults than the environment variables, such as profiles. */
+    /**
+     * Implemented by a top-level CLI command that has its own source of option defaults besides environment variables,
+     * such as saved connection profiles.
+     */
     interface Source {
         /** Returns the defaults for a subcommand whose arguments have already been parsed. */
         ConnectionOptionDefaults defaultsOf(CommandSpec command);
@@ -17,7 +20,10 @@ public interface ConnectionOptionDefaults {
     /** @param option the option's long name without leading dashes, such as {@code secret-file} */
     Optional<String> of(String option);
 
-    /** Returns the root command's defaults if it provides any, and otherwise the defaults from the environment. */
+    /**
+     * Returns the option defaults of the top-level CLI command if it provides any, and otherwise those from environment
+     * variables.
+     */
     static ConnectionOptionDefaults ofCommand(CommandSpec command) {
         return command.root().userObject() instanceof Source source ? source.defaultsOf(command) : in(System.getenv());
     }

@@ -21,18 +21,22 @@ import org.HdrHistogram.Histogram;
 /** Measures the time from a delayed message's due time to its arrival at a consumer in the same process. */
 final class DelayedMessageBenchmark {
 
-    /** A conservative estimate of the send rate, used to schedule the first due time after all messages are stored. */
+    /**
+     * A conservative estimate of how many messages can be sent per second. It is used to choose due times so late that
+     * all messages are stored before the first becomes due.
+     */
     private static final int FILLED_PER_SECOND = 15_000;
 
     private static final Duration MONTH = Duration.ofDays(30);
     private static final Duration RECEIVE_TIMEOUT = Duration.ofMinutes(2);
 
     /**
-     * The workload of the benchmark.
+     * The workload of the delayed-message benchmark.
      *
      * @param rate the number of messages that become due per second
-     * @param waiting the number of background messages that are due in a month
-     * @param half the number of background half messages, whose transactions never end
+     * @param waiting the number of additional messages that are due in a month, as background load
+     * @param half the number of additional transactional messages that are never committed or rolled back, as
+     *     background load
      */
     record DelayWorkload(int rate, int dueSeconds, int sizeBytes, int waiting, int half) {}
 

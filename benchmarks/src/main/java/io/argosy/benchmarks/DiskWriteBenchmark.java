@@ -32,7 +32,10 @@ final class DiskWriteBenchmark {
     private DiskWriteBenchmark() {}
 
     /**
-     * @param writerBytesPerSecond the throughput of the median writer, which is the rate that a majority reaches
+     * The result of a disk measurement with concurrent writers, each of which imitates a replica.
+     *
+     * @param writerBytesPerSecond the throughput of the median writer, which is the rate that a majority of the writers
+     *     reaches
      * @param fsyncNanos the latencies of writing and fsyncing one batch
      */
     record DiskResult(double writerBytesPerSecond, double fsyncsPerSecond, Histogram fsyncNanos) {}
@@ -47,7 +50,7 @@ final class DiskWriteBenchmark {
         return measure(folder, batchBytes, WRITERS, WriteMode.WRITTEN_BEFORE, TIME);
     }
 
-    /** The allocation state of the blocks that are written. */
+    /** Whether the benchmark overwrites disk blocks that are already allocated, or appends new ones. */
     enum WriteMode {
         /** Overwrites preallocated blocks, so that an fsync writes only data. */
         WRITTEN_BEFORE,

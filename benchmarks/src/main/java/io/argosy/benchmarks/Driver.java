@@ -42,7 +42,7 @@ public interface Driver extends Closeable {
     }
 
     /**
-     * The leader's cumulative counters since it started.
+     * The cumulative log write counters of the leader broker since it started.
      *
      * @param messages the number of stored messages
      * @param bytes the bytes written to the log for those messages

@@ -18,8 +18,8 @@ final class EndToEndLatencyBenchmark {
     }
 
     /**
-     * Returns the body of the message that creates the topic. It has a timestamp like all others, because some
-     * consumers receive it.
+     * Returns the body of the initial message, which is sent only to auto-create a topic. The body starts with a send
+     * timestamp like every other, because a consumer may receive it and compute its latency.
      */
     private static byte[] first(int bodyBytes) {
         return ByteBuffer.allocate(bodyBytes).putLong(System.nanoTime()).array();
@@ -31,7 +31,8 @@ final class EndToEndLatencyBenchmark {
         LoadStatistics received = new LoadStatistics();
         Consumer<ByteBuffer> receiver = body -> received.doneSince(body.getLong(body.position()));
         try (Sender sender = bed.driver().sender()) {
-            // If the driver cannot create topics, this message auto-creates them before the consumers start.
+            // Send one message to each topic before the consumers start. This auto-creates the topics if the driver
+            // could not create them.
             for (String topic : shape.target().topics()) {
                 sender.sendAndWait(topic, first(shape.bodyBytes()));
             }

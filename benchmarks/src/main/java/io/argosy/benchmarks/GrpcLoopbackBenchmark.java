@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures the throughput of a gRPC stream over loopback to a server that discards the data. It is separate from its
- * command, so that the command can load on a class path without gRPC.
+ * Measures the throughput of a gRPC stream over loopback to a server that discards the data. This code is kept out of
+ * the command class that calls it, so that the command class can be loaded without gRPC on the class path.
  */
 final class GrpcLoopbackBenchmark {
 

@@ -22,7 +22,10 @@ record IntervalMeasurements(
         double stolen,
         int processors) {
 
-    /** The largest share of the machine's CPU that other load can use without distorting the results. */
+    /**
+     * The largest fraction of the machine's CPU time that unrelated processes and virtual machines may use before a
+     * measurement interval counts as disturbed.
+     */
     static final double OTHERS_SHARE_MAX = 0.08;
 
     IntervalMeasurements {

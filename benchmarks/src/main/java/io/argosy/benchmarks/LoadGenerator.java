@@ -20,8 +20,8 @@ final class LoadGenerator {
     private static final int BODIES = 64;
     private static final Duration END_MAX = Duration.ofSeconds(60);
     /**
-     * Messages scheduled within this interval are sent together and slightly late, because sleeping costs more than
-     * sending.
+     * When messages are scheduled closer together than this, the sending thread oversleeps by this time and then sends
+     * all due messages at once. Sleeping before each message would cost more than sending it.
      */
     private static final long TOGETHER_NANOS = 250_000;
 
@@ -199,7 +199,9 @@ final class LoadGenerator {
         return stamped;
     }
 
-    /** Waits until all messages up to the limit have been acknowledged or have failed. */
+    /**
+     * Waits until the configured total number of messages has been sent, and each has been acknowledged or has failed.
+     */
     void awaitLimit() throws Exception {
         for (Thread thread : threads) {
             thread.join();
@@ -219,7 +221,8 @@ final class LoadGenerator {
     /** Throws if no message was acknowledged, because the results would be meaningless. */
     void requireAcknowledged() throws Exception {
         if (counters.doneCount() == 0) {
-            // In-flight sends can take long to fail, so one synchronous send is made to expose the error.
+            // Asynchronous sends can take a long time to fail, so send one message synchronously to throw the
+            // underlying error.
             senders.get(0).sendAndWait(shape.target.topic(0), body(0, System.nanoTime()));
             throw new IllegalStateException("no message was acknowledged while it was measured, and one was after that:"
                     + " measure for longer");

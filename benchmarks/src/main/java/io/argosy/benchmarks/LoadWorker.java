@@ -15,8 +15,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.Histogram;
 
 /**
- * Runs one {@link LoadWorkerRequest} after another in the same JVM, so that the client's code stays compiled between short
- * runs. Results are named by {@link ComparisonMetricNames}. Not thread-safe.
+ * Executes benchmark steps ({@link LoadWorkerRequest}) one after another in the same JVM, so that the client library
+ * stays JIT-compiled between short measurements. Each result is a map keyed by {@link ComparisonMetricNames}. Not
+ * thread-safe.
  */
 final class LoadWorker {
 
@@ -29,14 +30,17 @@ final class LoadWorker {
      */
     private static final double FILE_DELETION_SECONDS = 1.5;
 
-    /** Connects to the system with driver options. */
+    /** Opens a client of the system under test with the given driver options. */
     interface DriverFactory {
         Driver open(Map<String, String> options) throws Exception;
     }
 
     private record Backlog(Driver driver, String topic, long messages) {}
 
-    /** Occupies the measuring thread until a deadline, and returns the number of messages that it consumed. */
+    /**
+     * What the measuring thread does while other threads send messages: it sleeps or consumes until a deadline, and
+     * returns the number of messages that it consumed.
+     */
     private interface Activity {
         long runUntil(long deadlineNanos) throws Exception;
     }
@@ -46,7 +50,10 @@ final class LoadWorker {
     private final Map<Map<String, String>, Driver> drivers = new HashMap<>();
     private final Map<Map<String, String>, Sender> senders = new HashMap<>();
     private final Set<String> topics = new HashSet<>();
-    /** Makes topic names unique, because the topics of a failed worker still exist when its replacement starts. */
+    /**
+     * A suffix that makes topic names unique to this process. Without it, a process that replaces a failed one would
+     * collide with the topics that the failed process left behind.
+     */
     private final String topicSuffix = "-" + ProcessHandle.current().pid();
 
     private Optional<Backlog> backlog = Optional.empty();
@@ -100,7 +107,8 @@ final class LoadWorker {
             long acknowledged = counters.doneCount() - before;
             Histogram latencies = counters.takeLatencies();
             Map<String, Double> figures = window.end(acknowledged);
-            // Sends that are still in flight can time out, and must not burden the next run.
+            // Wait for the sends that are still in flight, so that their timeouts are counted here and they do not slow
+            // down the next measurement.
             load.finish();
             if (latencies.getTotalCount() > 0) {
                 figures.put(ComparisonMetricNames.P50, latencies.getValueAtPercentile(50) / 1e6);
@@ -127,7 +135,10 @@ final class LoadWorker {
         return Map.of(ComparisonMetricNames.MESSAGES, (double) counters.doneCount());
     }
 
-    /** Measures from the first message to the last, so that the time to connect is excluded. */
+    /**
+     * Reads the previously written backlog once, and measures the consumer's throughput. The measurement starts at the
+     * first received message, so that it excludes the time to connect.
+     */
     private Map<String, Double> drain() throws Exception {
         Backlog stored = backlog.orElseThrow(() -> new IllegalStateException("no backlog was filled"));
         LongAdder received = new LongAdder();
@@ -173,7 +184,10 @@ final class LoadWorker {
         }
     }
 
-    /** Also closes the producers, which would otherwise keep requesting the deleted topic's route. */
+    /**
+     * Deletes the workload's topic. Closes the producers first, because they would otherwise keep requesting metadata
+     * for the deleted topic.
+     */
     private Map<String, Double> deleteTopic(Workload workload) throws Exception {
         closeSenders();
         if (topics.remove(workload.topic())) {
@@ -217,7 +231,7 @@ final class LoadWorker {
         return System.nanoTime() + (long) (seconds * 1e9);
     }
 
-    /** The measured part of a run. */
+    /** Measures message rate and CPU use from its creation until {@code end} is called. */
     private final class Window {
         private final ProcStatReader proc = ProcStatReader.ofThisMachine();
         private final double ioWaitBefore = proc.ioWait();

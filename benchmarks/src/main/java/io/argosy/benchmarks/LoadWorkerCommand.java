@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import picocli.CommandLine.Command;
 
-/** {@code worker}: the client process behind a {@link LoadWorkerProcess}. It is not part of {@code argosy}. */
+/**
+ * The {@code worker} command, which is the load-generating client process that a {@link LoadWorkerProcess} starts. The
+ * {@code argosy} command-line tool does not offer this command.
+ */
 @Command(name = "worker", description = "Runs the requests on standard input, one line of JSON each, until it ends.")
 final class LoadWorkerCommand extends BaseBenchmarkCommand {
 

@@ -18,7 +18,10 @@ final class LoadWorkerProcess {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final String EXITED = "the client process exited";
-    /** Time that a request may take beyond its own duration, for example to create a topic or to fill a backlog. */
+    /**
+     * How much longer than its requested duration a benchmark step may take before the child process is killed. The
+     * extra time covers work such as creating a topic or writing a backlog.
+     */
     private static final Duration GRACE = Duration.ofSeconds(75);
 
     private final Process process;
@@ -44,7 +47,12 @@ final class LoadWorkerProcess {
         }
     }
 
-    /** @throws IOException if the request failed. A process that does not respond in time is killed. */
+    /**
+     * Sends a benchmark step to the child process and returns the measured values. Kills the child process if it does
+     * not respond in time.
+     *
+     * @throws IOException if the step failed or timed out
+     */
     Map<String, Double> call(LoadWorkerRequest request) throws IOException, InterruptedException {
         process.getOutputStream().write((MAPPER.writeValueAsString(request) + "\n").getBytes(UTF_8));
         process.getOutputStream().flush();

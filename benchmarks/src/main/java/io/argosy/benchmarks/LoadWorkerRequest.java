@@ -12,17 +12,19 @@ record LoadWorkerRequest(Action action, Workload workload, double leadInSeconds,
     /** The kinds of task. */
     enum Action {
         /**
-         * Sends one message to set up the connection. This is a separate task because, on a system that has just
-         * started, the first send can take longer than a whole run.
+         * Sends one message to establish the connection. This is done before any measurement, because on a newly
+         * started cluster the first send can take longer than the whole measurement.
          */
         CONNECT,
         /** Sends the workload and measures it. */
         PRODUCE,
-        /** Replaces the worker's backlog with a new one. */
+        /** Writes a backlog of messages to a topic. Later read tasks use this backlog instead of any earlier one. */
         FILL,
-        /** Reads the backlog once and measures that. */
+        /** Reads the previously written backlog of messages once, and measures the consumer's throughput. */
         DRAIN,
-        /** Sends the workload and measures it, while a consumer reads the backlog repeatedly. */
+        /**
+         * Measures the workload's sends while a consumer repeatedly reads the previously written backlog of messages.
+         */
         PRODUCE_DURING_DRAIN,
         DELETE_TOPIC
     }

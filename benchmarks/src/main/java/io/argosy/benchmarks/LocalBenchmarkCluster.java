@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** A system that a script in {@code benchmarks/systems} runs on this machine. Not thread-safe. */
+/**
+ * A broker cluster under test that runs on this machine, started and stopped by a script in {@code benchmarks/systems}.
+ * Not thread-safe.
+ */
 final class LocalBenchmarkCluster implements ComparedSystem {
 
     private static final Duration COMMAND_MAX = Duration.ofMinutes(2);
@@ -21,12 +24,13 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     private static final double SAMPLE_SECONDS = 0.5;
 
     /**
-     * How to run a system.
+     * The settings for running a broker cluster through its script.
      *
-     * @param variant argument of the script's {@code start} command
-     * @param pids directory with the servers' process IDs
-     * @param log receives the error output of the script and the clients
-     * @param suspendWhenIdle true if the servers use so much CPU when idle that they would slow another system's runs
+     * @param variant the server configuration, which is passed to the script's {@code start} command
+     * @param pids the directory with the servers' PID files
+     * @param log the file that receives the error output of the script and the clients
+     * @param suspendWhenIdle whether to suspend the servers between measurements, because even when idle they use
+     *     enough CPU to disturb the measurement of another system
      */
     record Setup(
             Path script,
@@ -95,7 +99,8 @@ final class LocalBenchmarkCluster implements ComparedSystem {
         LoadWorkerProcess worker = workers.get(driver);
         if (worker == null || !worker.isAlive()) {
             warm.removeIf(workload -> workload.driver().equals(driver));
-            // The scripts of the other systems select their own driver.
+            // Only argosy.sh needs to be told which client library to use; the scripts for Kafka and RocketMQ choose
+            // their own.
             boolean isForeignClient = setup.script.endsWith("argosy.sh") && !driver.equals("argosy");
             worker = new LoadWorkerProcess(
                     isForeignClient ? script("bench", "worker", "--driver", driver) : script("bench", "worker"));

@@ -17,7 +17,10 @@ final class LongestAckPauseTracker {
         count++;
     }
 
-    /** Resets the longest gap. The gap that is currently open is still measured from its start. */
+    /**
+     * Forgets the longest gap between acknowledgments seen so far. The time of the last acknowledgment is kept, so a
+     * gap that is in progress is still measured in full.
+     */
     synchronized void reset() {
         longestNanos = 0;
     }

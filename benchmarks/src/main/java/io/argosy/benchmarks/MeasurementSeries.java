@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The intervals of one benchmark run. Only quiet intervals, which had little other load, are included in the result. If
- * none was quiet, all are included, and the result is marked as noisy.
+ * The measurement intervals of one benchmark run. The result includes only quiet intervals, in which unrelated
+ * processes used little CPU. If no interval was quiet, all are included and the result is marked as noisy.
  */
 final class MeasurementSeries {
 
@@ -30,7 +30,10 @@ final class MeasurementSeries {
                 .sum();
     }
 
-    /** Returns whether at least one interval was quiet. */
+    /**
+     * Returns whether at least one measurement interval was quiet, meaning that unrelated processes used little CPU
+     * during it.
+     */
     boolean quiet() {
         return quietCount() > 0;
     }
@@ -39,14 +42,20 @@ final class MeasurementSeries {
         return quiet() ? all.stream().filter(IntervalMeasurements::quiet).toList() : List.copyOf(all);
     }
 
-    /** Returns the sum of the included intervals. */
+    /**
+     * Returns the totals over the measurement intervals that other processes did not disturb, or over all intervals if
+     * every one was disturbed.
+     */
     IntervalMeasurements total() {
         return counted().stream()
                 .reduce(IntervalMeasurements::plus)
                 .orElseThrow(() -> new IllegalStateException("nothing measured"));
     }
 
-    /** Returns the failures of all intervals, including the noisy ones. */
+    /**
+     * Returns the number of failed messages in all measurement intervals, including those that are excluded from the
+     * result because other processes disturbed them.
+     */
     long failures() {
         return all.stream().mapToLong(IntervalMeasurements::failures).sum();
     }

@@ -6,13 +6,15 @@ import java.util.OptionalDouble;
 import java.util.function.Function;
 
 /**
- * A performance target that the benchmark report checks.
+ * A performance target that the benchmark report checks, usually a bound on the ratio between the results of two
+ * systems.
  *
  * @param row the ID of the benchmark scenario that the target belongs to
- * @param text the description of the compared values
- * @param contestants the configurations whose durability is printed, one for each side of a ratio
- * @param atLeast true if the bound is a minimum, false if it is a maximum
- * @param value computes the measured value, which is empty if a measurement is missing
+ * @param text the report's description of what is compared
+ * @param contestants the compared system configurations, whose durability guarantees the report prints next to the
+ *     target
+ * @param atLeast true if {@code bound} is a minimum, false if it is a maximum
+ * @param value computes the value that is compared with {@code bound}; its result is empty if a measurement is missing
  */
 record PerformanceTarget(
         String row,
@@ -108,7 +110,10 @@ record PerformanceTarget(
         aims.add(atMost(row, "argosy", "kafka", "cpuSecondsPerMillion", 0.8));
     }
 
-    /** Returns a target for the minimum ratio between two message rates. */
+    /**
+     * Returns a target that requires the message rate of {@code ours} to be at least {@code bound} times that of
+     * {@code theirs}.
+     */
     private static PerformanceTarget atLeast(String row, String ours, String theirs, double bound) {
         String text = ours + " / " + theirs;
         return new PerformanceTarget(
@@ -128,8 +133,8 @@ record PerformanceTarget(
     }
 
     /**
-     * Returns a target relative to the better of Kafka's two linger settings, because the best setting depends on the
-     * traffic pattern.
+     * Returns a target that requires a latency of {@code ours} to be at most {@code bound} times Kafka's. Kafka is
+     * measured with two linger.ms values and its better result is used, because the best value depends on the traffic.
      */
     private static PerformanceTarget atMostOfKafkasBest(String row, String ours, String figure, double bound) {
         return new PerformanceTarget(

@@ -32,9 +32,9 @@ final class ProcStatReader {
     /**
      * The machine's cumulative CPU seconds.
      *
-     * @param busy the sum over all processes. The kernel's own total is sampled at timer ticks, and overcounts load
-     *     that is synchronized with them. Kernel threads are excluded, because work such as writeback belongs to no
-     *     single process
+     * @param busy the sum of the CPU time of all processes. The kernel's machine-wide total is not used, because it is
+     *     sampled at timer ticks and overcounts load that coincides with them. Kernel threads are excluded, because
+     *     work such as writeback cannot be attributed to one process
      * @param stolen the steal time, which the host gave to other virtual machines
      */
     record Machine(double busy, double stolen) {}

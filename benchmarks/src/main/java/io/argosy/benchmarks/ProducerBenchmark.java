@@ -17,9 +17,11 @@ final class ProducerBenchmark {
     }
 
     /**
+     * Runs the send benchmark.
+     *
      * @param producers the number of clients over which the sending threads are spread
-     * @param diskFolder the directory in which to measure raw disk throughput afterward, with the write size that the
-     *     run produced
+     * @param diskFolder a directory in which to measure raw disk throughput afterward for comparison, using as many
+     *     bytes per fsync as the broker wrote during the benchmark
      */
     BenchmarkResult run(LoadGenerator.LoadProfile shape, int producers, Optional<Path> diskFolder) throws Exception {
         bed.create(shape.target());

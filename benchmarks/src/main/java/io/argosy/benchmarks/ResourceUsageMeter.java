@@ -97,7 +97,8 @@ final class ResourceUsageMeter {
                     failures,
                     client,
                     servers,
-                    // Without their process IDs, the servers' CPU time would be counted as other load.
+                    // The CPU time of unrelated processes. It is reported as 0 if the servers' process IDs are unknown,
+                    // because it would then include the servers' CPU time.
                     knowsServers() ? Math.max(0, machine.busy() - machineBefore.busy() - own) : 0,
                     Math.max(0, machine.stolen() - machineBefore.stolen()),
                     processors);

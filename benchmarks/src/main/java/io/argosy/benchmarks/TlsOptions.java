@@ -68,7 +68,10 @@ public final class TlsOptions {
                 || certificate().isPresent();
     }
 
-    /** Returns whether certificate verification is skipped. A CA on the command line overrides an insecure default. */
+    /**
+     * Returns whether verification of the server's certificate is skipped. Passing {@code --tls-ca} on the command line
+     * turns verification on even if the environment or the profile turns it off.
+     */
     public boolean isInsecure() {
         return insecure || (authority == null && isSet("tls-insecure"));
     }
@@ -79,8 +82,8 @@ public final class TlsOptions {
     }
 
     /**
-     * The files of a client certificate. This type is separate from the wire module's, because the drivers of other
-     * systems run without that module.
+     * The files of a client certificate. This record duplicates {@code PemFiles}, because benchmarks of other brokers
+     * run without Argosy's libraries on the class path.
      */
     public record ClientCertificate(Path certificateChain, Path key) {}
 
@@ -105,7 +108,10 @@ public final class TlsOptions {
                 : Optional.empty();
     }
 
-    /** Returns the effective options for passing to another command, keyed by long name without leading dashes. */
+    /**
+     * Returns the TLS options in effect, including defaults, so that they can be passed to another command. The keys
+     * are the long option names without leading dashes.
+     */
     public Map<String, String> options() {
         Map<String, String> options = new LinkedHashMap<>();
         if (isInsecure()) {

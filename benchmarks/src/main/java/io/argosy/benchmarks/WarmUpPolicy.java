@@ -3,11 +3,12 @@ package io.argosy.benchmarks;
 import java.util.List;
 
 /**
- * Decides when a warm-up ends. A warm-up consists of steps of equal length, each of which measures the CPU time per
- * message.
+ * Decides when a warm-up ends. A warm-up consists of steps of equal length, and ends when the CPU time per message
+ * stops falling from step to step.
  *
- * @param stepsMin required because the CPU time can stay level for a while before the JIT compiler lowers it again
- * @param stepsMax bounds the duration of the comparison
+ * @param stepsMin the minimum number of steps, because the CPU time can stay level for a while before the JIT compiler
+ *     lowers it again
+ * @param stepsMax the maximum number of steps, which bounds the duration of the benchmark
  */
 record WarmUpPolicy(int stepsMin, int stepsMax) {
 

@@ -29,7 +29,9 @@ record Workload(
         options = Map.copyOf(options);
     }
 
-    /** One thread sends 1 KiB messages at maximum speed, and the client chooses the queues. */
+    /**
+     * Returns a workload in which one thread sends 1 KiB messages at maximum speed, and the client chooses the queues.
+     */
     static Workload of(String driver, Map<String, String> options, String topic, int queues) {
         return new Workload(driver, options, topic, queues, false, KIB, 0, 1, 0);
     }

@@ -45,7 +45,9 @@ public final class Broker implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Broker.class);
 
-    /** The timeout for a task that runs on one of the broker's own threads. */
+    /**
+     * How long a caller of this class waits for a task that it has handed to one of the broker's background threads.
+     */
     private static final Duration TASK_TIMEOUT = Duration.ofMinutes(2);
 
     private final ComponentLifecycle lifecycle;
@@ -68,8 +70,8 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
-     * Starts a broker whose clock is already advanced by {@code passed}, to match a group on which {@link #pass} was
-     * called.
+     * Starts a broker whose wall clock runs ahead of real time by {@code passed}. Tests use this to start a replica
+     * after they have advanced the clocks of the other replicas with {@link #pass}.
      */
     public static Broker start(BrokerConfig config, Duration passed, FatalErrorHandler failure) {
         BrokerContext ground = new BrokerContext(config, InstantSource.system(), failure);
@@ -123,7 +125,7 @@ public final class Broker implements AutoCloseable {
                 config.dataFolder().toAbsolutePath());
     }
 
-    /** Returns the leader layer, for tests. */
+    /** Returns the components that serve requests while this replica is the Raft leader. Only tests use this method. */
     LeaderWiring leading() {
         return layer;
     }
@@ -227,12 +229,18 @@ public final class Broker implements AutoCloseable {
         return opsAddress;
     }
 
-    /** Returns the Raft node, with which an embedding program can bootstrap the group and read its status. */
+    /**
+     * Returns the Raft node. A program that embeds the broker can use it to bootstrap the Raft group and to read its
+     * status.
+     */
     public RaftNode node() {
         return replica.node;
     }
 
-    /** Returns whether the broker group was removed from the cluster, according to this replica's applied state. */
+    /**
+     * Returns whether this replica's broker group (its Raft group) was removed from the cluster, according to the log
+     * entries that this replica has applied.
+     */
     public boolean isRemoved() {
         return ports.gone().isPresent();
     }
@@ -248,24 +256,28 @@ public final class Broker implements AutoCloseable {
                 replica.state.features().current());
     }
 
-    /** Returns whether the group runs at the highest feature level that this version supports. */
+    /**
+     * Returns whether this replica's broker group has been upgraded to the highest feature level that this version of
+     * the software supports.
+     */
     public boolean hasAllFeatures() {
         return replica.state.features().current() == Feature.LEVEL_SUPPORTED;
     }
 
     /**
-     * Advances the clock for messages, leases, transactions and retention, for application tests. Raft, sessions and
-     * requests keep using real time (docs/adr/0020). Call it with the same duration on every replica of the group.
+     * Moves the broker's wall clock forward, so that application tests need not wait for delayed messages, lease
+     * expiry, transaction timeouts or retention. Raft, client sessions and request timeouts keep using real time
+     * (docs/adr/0020). Call this method with the same duration on every replica of the broker group.
      */
     public void pass(Duration time) {
         await(layer.consuming().skipTime(time, () -> replica.ground.clock.advance(time)));
     }
 
     /**
-     * Delivers due delayed messages and deletes expired messages immediately. Call it on the leader after
-     * {@link #pass}.
+     * Immediately delivers the delayed messages that are due and deletes the messages whose retention has expired.
+     * Tests call this on the leader after they have moved the clock forward with {@link #pass}.
      *
-     * @return whether all work due at the given time is done; call again until it is
+     * @return whether all work that is due at the given time is done; if not, call this method again
      */
     public boolean runDueTasks(Instant time) {
         return layer.deliverDue(time) && await(housekeeping.deleteWhatIsOld(time));
@@ -276,8 +288,9 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
-     * Simulates a crash: transfers no leadership and completes no requests. It then releases threads, ports and the
-     * data directory, so that the broker can be restarted in this process.
+     * Stops the broker as if it had crashed, without transferring leadership or completing in-flight requests. Unlike a
+     * real crash, it releases threads, ports and the data directory, so that the broker can be restarted in this
+     * process.
      */
     public void kill() {
         log.info("killed replica={}", replica.ground.self);

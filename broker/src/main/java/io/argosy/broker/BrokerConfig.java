@@ -20,24 +20,25 @@ import java.util.stream.Collectors;
 /**
  * The configuration of a broker. {@link BrokerConfigKeys} defines the key, default and range of each setting.
  *
- * @param group the name of the broker group
- * @param replica the ID of this replica in the group
- * @param replicas the addresses of all replicas of the group, including this one
+ * @param group the name of the broker group (the Raft group that this broker is a replica of)
+ * @param replica the ID of this replica in the broker group
+ * @param replicas the addresses of all replicas of the broker group, including this one
  * @param peerAddressOverrides the addresses at which this replica reaches peers behind a proxy or NAT, by replica ID
  * @param listen the addresses that this process binds
  * @param dataFolder the data directory, which only this process may use
  * @param secretFile the file with the cluster secret
- * @param nameServers the registration addresses; may be empty, because brokers also serve routes
+ * @param nameServers the addresses of the name servers to register with; may be empty, because clients can also get
+ *     topic routes from brokers
  * @param tls the TLS settings for clients and other servers
  * @param connectionsPerAddress the maximum number of client connections per IP address; 0 for unlimited
- * @param remotingClients whether the client port also accepts the remoting protocol
- * @param openToEverybody whether remote clients may connect without a user while access control is not on
+ * @param remotingClients whether the client port also accepts remoting, RocketMQ's older TCP protocol
+ * @param openToEverybody whether clients on other machines may connect anonymously while access control is not enforced
  * @param raft the timing, limits and log storage of Raft
  * @param topics the defaults for new topics
- * @param memory the memory budgets
+ * @param memory the memory limits
  * @param registrationHeartbeat the interval between heartbeats to name servers
- * @param groupExpiry the time without clients or progress after which topics stop retaining messages for a consumer
- *     group; zero for never
+ * @param groupExpiry how long a consumer group may have neither clients nor progress before topics stop retaining its
+ *     unread messages; zero for no limit
  */
 public record BrokerConfig(
         String group,
@@ -82,17 +83,18 @@ public record BrokerConfig(
     }
 
     /**
-     * The memory budgets.
+     * The broker's configurable memory limits.
      *
      * @param stateBytes the native memory for RocksDB's block cache and write buffers; default 64 MiB
-     * @param heldCallsBytes the memory for requests that wait for a leader; default 32 MiB
+     * @param heldCallsBytes the memory for client requests that are buffered while no leader is known; default 32 MiB
      */
     public record Memory(long stateBytes, long heldCallsBytes) {
         public static final Memory DEFAULT = new Memory(64L << 20, 32L << 20);
     }
 
     /**
-     * Returns a default configuration for an embedded broker, which listens on its own addresses in {@code replicas}.
+     * Returns a default configuration for a broker that is embedded in another program. The broker listens on the
+     * addresses that {@code replicas} lists for {@code replica}.
      */
     public static BrokerConfig local(
             int replica,

@@ -335,7 +335,10 @@ final class BrokerConfigKeys {
                         c.get(GROUP_EXPIRY)));
     }
 
-    /** Returns an error for each combination of values that a component would reject, naming the keys involved. */
+    /**
+     * Returns an error message for each combination of configuration values that contradict each other, such as a
+     * heartbeat interval shorter than the Raft tick. Each message names the keys involved.
+     */
     private static List<String> conflicts(ResolvedConfig config) {
         List<String> conflicts = new ArrayList<>();
         Duration heartbeat = config.get(HEARTBEAT);
@@ -429,8 +432,8 @@ final class BrokerConfigKeys {
     }
 
     /**
-     * Limits the segment size to an eighth of the maximum log size, because a log of only one or two segments could not
-     * free space.
+     * Returns the configured log segment size, capped at an eighth of the maximum log size. Space is freed by deleting
+     * whole segments, so a log of only one or two segments could not free any.
      */
     static long segmentBytes(long wanted, long logBytesMax) {
         return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(MIB, logBytesMax / 8));

@@ -57,8 +57,8 @@ final class BrokerContext {
     }
 
     /**
-     * Stops the replica after a fatal error. An error caused by a closed store is ignored, because the replica is then
-     * already stopping.
+     * Stops the replica after a fatal error. Ignores an error that only reports that the state store is closed, because
+     * the replica is then already stopping.
      */
     void onFatalError(Throwable cause) {
         if (cause instanceof StoreClosedException) {

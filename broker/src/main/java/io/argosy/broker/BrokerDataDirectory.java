@@ -103,7 +103,10 @@ final class BrokerDataDirectory {
         }
     }
 
-    /** Returns whether the state can be rebuilt from an untrimmed log, a local snapshot or another voter's snapshot. */
+    /**
+     * Returns whether a corrupt state store could be rebuilt. That requires the complete Raft log from index 1, a local
+     * snapshot, or another voter that can send a snapshot.
+     */
     private static boolean canRebuildState(DiskReplicaStore store, ReplicaId self) {
         return store.log().firstIndex() == 1
                 || store.publishedSnapshot().isPresent()
@@ -113,7 +116,10 @@ final class BrokerDataDirectory {
                         .isPresent();
     }
 
-    /** Owns the Raft store, and closes it on shutdown, until the Raft node takes ownership. */
+    /**
+     * Holds the Raft log store during startup, until the Raft node takes it over. If the broker stops before that, this
+     * holder closes the store.
+     */
     static final class StoreHolder implements AutoCloseable {
 
         private Optional<DiskReplicaStore> store;

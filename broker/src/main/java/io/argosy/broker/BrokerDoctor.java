@@ -25,15 +25,18 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
     /** The file system root of the local machine. */
     public static final Path ROOT = Path.of("/");
 
-    /** The command lines with which {@code argosy broker} and {@code cluster.sh} start a broker. */
+    /**
+     * The parts of a command line that identify a running broker process, whether {@code argosy broker} or
+     * {@code cluster.sh} started it.
+     */
     private static final List<String> COMMANDS = List.of("io.argosy.cli.ArgosyMain broker", BrokerMain.class.getName());
 
     private static final String CONFIGURATION = "configuration";
     private static final String STARTS = "a valid broker configuration";
 
     /**
-     * Runs all checks, which may take several seconds. Without a file, the configuration comes from environment
-     * variables.
+     * Runs all checks of the machine and the broker configuration, which may take several seconds. If no configuration
+     * file is given, the configuration is read from environment variables.
      */
     public List<SystemCheckResult> examine(Optional<Path> configFile) {
         LinuxSystemInfo machine = configFile
@@ -71,7 +74,8 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
     }
 
     /**
-     * Runs only the checks that need no disk write or DNS lookup, for {@code --check}. Returns one line per problem.
+     * Runs the machine checks for the broker's {@code --check} option, omitting those that need a disk write or a DNS
+     * lookup. Returns one line per problem found.
      */
     List<String> quickCheck(BrokerConfig config) {
         LinuxSystemInfo machine = LinuxSystemInfo.at(root);

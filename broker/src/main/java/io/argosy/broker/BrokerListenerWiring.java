@@ -59,8 +59,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Assembles a broker's client and admin listeners. They are created before the Raft node starts, because peers forward
- * requests to it immediately. They are opened afterwards, the client port last.
+ * Assembles a broker's client and admin listeners. The request handlers are created before the Raft node starts,
+ * because other replicas may forward client requests as soon as the node runs. The ports are opened after the node has
+ * started, the client port last.
  */
 final class BrokerListenerWiring {
 
@@ -80,7 +81,10 @@ final class BrokerListenerWiring {
     private final BrokerConfig config;
     private final LeaderChangeCounter leaderChanges;
     private final ProduceFetchService bulk;
-    /** These two futures complete before the first request arrives. */
+    /**
+     * The admin listener, which is created later in startup. This future and {@code messages} below are both completed
+     * before the first request arrives.
+     */
     private final CompletableFuture<AdminListener> admin = new CompletableFuture<>();
 
     private final CompletableFuture<MessageSearchWiring> messages = new CompletableFuture<>();
@@ -95,9 +99,10 @@ final class BrokerListenerWiring {
         TopicTable topics = state.topics();
         LeadershipTracker leadership = leading.leadership();
         leading.clients().onSimpleConsumer((group, read) -> {
-            // A simple consumer polls the broker groups in turn, so fix its start offsets now, or it would miss
-            // messages that arrive before its first poll. With a single broker group this is unnecessary, because that
-            // group receives all of the consumer's requests.
+            // Called when a RocketMQ SimpleConsumer connects. Such a consumer polls the cluster's broker groups one at
+            // a time. Record its start offsets now, or it would miss the messages that arrive here before its first
+            // poll of this broker group. If there is no other broker group, every poll comes here, so this is
+            // unnecessary.
             if (!replica.otherGroups.groups().isEmpty()) {
                 leading.consuming().fixStartOffsets(group, read);
             }
@@ -217,15 +222,18 @@ final class BrokerListenerWiring {
                 finder,
                 group -> state.progress().settings(group).effectiveAttempts(),
                 () -> admin.join().forUsers(),
-                // Remoting clients are rejected until this feature is enabled, because replicas of older versions would
-                // misinterpret some of their requests.
+                // Clients of RocketMQ's remoting protocol are rejected until the USERS_OF_CLIENTS feature is enabled,
+                // because replicas that run an older version would misinterpret some of their requests.
                 () -> state.features().whyDisabled(Feature.USERS_OF_CLIENTS),
                 new RemotingSendAdmission(
                         replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers),
                 HostResolver.SYSTEM);
     }
 
-    /** Returns the admin service for the client port. Its calls are unary, so it has no streams to end. */
+    /**
+     * Returns the admin gRPC service that is exposed on the client port. All its RPCs are unary, so {@code endStreams}
+     * has nothing to close at shutdown.
+     */
     private LongLivedStreamService operators() {
         return new LongLivedStreamService() {
             @Override
@@ -241,7 +249,8 @@ final class BrokerListenerWiring {
     /**
      * Opens the admin port for operators and the other replicas.
      *
-     * @param askedTransactions the number of status checks sent for each open transaction
+     * @param askedTransactions reports how often the broker has asked a producer for the outcome of each open
+     *     transaction
      */
     AdminListener openAdmin(
             TransactionCheckProgress askedTransactions,
@@ -333,7 +342,10 @@ final class BrokerListenerWiring {
         }
     }
 
-    /** Returns a message for operators if the broker group was removed from the cluster. */
+    /**
+     * Returns a message that tells operators to stop this process if its broker group was removed from the cluster;
+     * otherwise returns empty.
+     */
     Optional<String> gone() {
         return replica.state.topics().stage() == BrokerGroupStage.GONE
                 ? Optional.of("broker group " + config.group() + " was removed from the cluster: stop this process")
@@ -346,8 +358,9 @@ final class BrokerListenerWiring {
     }
 
     /**
-     * Returns the replicas for routes. The leader marks reachable peers as connected; a follower marks only itself and
-     * its leader.
+     * Returns this broker group's replicas as they are reported to clients in topic routes, each with a flag that says
+     * whether it is connected. The leader sets the flag for itself and for reachable followers that have caught up. A
+     * follower sets it only for itself and the leader.
      */
     private List<RouteSource.Replica> replicas() {
         RaftStatus status = replica.node.status();
@@ -374,8 +387,8 @@ final class BrokerListenerWiring {
     }
 
     /**
-     * Returns whether the peer is still catching up and so keeps its client port closed. A peer that reports no applied
-     * index counts as caught up.
+     * Returns whether a follower lags so far behind the commit index that it is presumably still catching up and not
+     * serving clients. A follower that reports no applied index counts as caught up.
      */
     private static boolean lacksMuch(RaftStatus.PeerStatus peer, RaftStatus status) {
         return peer.appliedIndex() > 0
@@ -387,7 +400,10 @@ final class BrokerListenerWiring {
         return voters - 1 > voters / 2;
     }
 
-    /** Returns the client settings for a group's push consumers, including the group's retry policy. */
+    /**
+     * Returns the settings that the broker sends to the push consumers of a consumer group, including that group's
+     * retry policy.
+     */
     static ClientSettingsPolicy settingsOf(ConsumerGroupSettings group) {
         ClientSettingsPolicy all = ClientSettingsPolicy.DEFAULT;
         return group.attempts().isEmpty() && group.delays().isEmpty()

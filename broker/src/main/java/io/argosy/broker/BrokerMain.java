@@ -21,7 +21,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The entry point of the broker process. It accepts {@code --config FILE} and overrides of single keys. */
+/**
+ * The entry point of the broker process. Its arguments are {@code --config FILE} and overrides of individual
+ * configuration keys.
+ */
 public final class BrokerMain {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerMain.class);
@@ -39,12 +42,14 @@ public final class BrokerMain {
      * @param clock the wall clock
      */
     public static void run(String[] args, Disk disk, InstantSource clock) {
-        // Threads that own replicated state halt the process themselves. Any other uncaught error ends only its thread.
+        // Only log an uncaught error, which ends just its own thread. The threads whose failure would endanger the
+        // replicated state catch their errors and halt the process themselves.
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) ->
                 log.error("thread terminated by an uncaught error thread={}", thread.getName(), failure));
         new ServerLauncher("broker", BrokerConfigKeys.ALL, config -> {
                     BrokerConfig bound = BrokerConfigKeys.configOf(config);
-                    // Load the secret and certificates now, so that --check rejects the same files as a real start.
+                    // Load the cluster secret and the certificates now, so that a dry run with --check reports the same
+                    // unusable files as a real start would.
                     var unused = new BrokerContext(bound, clock, FatalErrorHandler.HALT);
                     List<String> certificates = certificateWarnings(bound);
                     SecretFileChecker secret = new SecretFileChecker(bound.secretFile(), System.getenv());

@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The readiness check of test clusters, for servers in this process and in others. A cluster is ready when each broker
- * group has one leader, each running replica has applied its log and uses the required feature level, and the name
- * server routes clients to those leaders.
+ * Checks whether a test cluster is ready for clients, whether its servers run in this process or in separate processes.
+ * A cluster is ready when each broker group has one leader, each running replica has applied its log and uses the
+ * required feature level, and the name server routes clients to those leaders.
  */
 public final class ClusterReadiness {
 
@@ -32,10 +32,12 @@ public final class ClusterReadiness {
     private ClusterReadiness() {}
 
     /**
-     * Returns the first reason why clients cannot use the cluster yet, or nothing if it is ready. Does not wait.
+     * Returns the first reason why clients cannot use the cluster yet, or empty if it is ready. Checks once and does
+     * not wait for readiness.
      *
      * @param nameServer the client address of the name server
-     * @param featureLevelMin 0 if the cluster runs or ran an earlier release
+     * @param featureLevelMin the feature level that every replica must have reached; pass 0 if the cluster runs or once
+     *     ran an earlier release
      */
     public static Optional<String> problem(List<ReplicaState> replicas, HostPort nameServer, int featureLevelMin) {
         if (replicas.isEmpty()) {

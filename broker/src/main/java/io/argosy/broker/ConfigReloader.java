@@ -48,7 +48,10 @@ final class ConfigReloader {
         this.segmentBytes = replica.ground.raftConfig.storage().segmentBytes();
     }
 
-    /** Reloads the configuration. Synchronized, because the size limit is updated in both Raft and retention. */
+    /**
+     * Reloads the configuration. Synchronized so that concurrent reloads cannot leave the Raft node and the retention
+     * logic with different values of {@code raft.maxBytes}.
+     */
     synchronized ReloadResponse reload(boolean mayDelete) {
         if (source.isEmpty()) {
             return rejection("this broker is embedded in another program, such as 'argosy dev', and has no"
@@ -84,12 +87,18 @@ final class ConfigReloader {
         return answer.build();
     }
 
-    /** Returns whether the limit works with the current segment size, which is fixed at startup. */
+    /**
+     * Returns whether a new maximum log size can be applied without a restart. It cannot if it requires smaller log
+     * segments, because the segment size is fixed at startup.
+     */
     private boolean suitsSegments(long maxBytes) {
         return BrokerConfigKeys.segmentBytes(segmentBytes, maxBytes) == segmentBytes;
     }
 
-    /** Returns a warning if the new limit would delete messages that the current limit retains. */
+    /**
+     * Returns a warning if changing the maximum log size to {@code maxBytes} would delete messages that the current
+     * maximum retains.
+     */
     private Optional<String> loss(long maxBytes) {
         RaftStatus status = raft.status();
         long room = limit.capacityWith(maxBytes).logBytesMax(status.logBytes(), status.spareBytes());

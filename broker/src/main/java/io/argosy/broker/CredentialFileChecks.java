@@ -64,9 +64,10 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
     }
 
     /**
-     * Checks one certificate.
+     * Checks that the TLS certificate of one port is readable, has not expired, and matches its key and this replica's
+     * addresses.
      *
-     * @param alone TLS settings that contain only this certificate
+     * @param alone TLS settings that contain only this certificate, so that all warnings refer to it
      */
     private SystemCheckResult certificate(String port, Optional<PemFiles> files, ServerTlsConfig alone) {
         String check = port + " certificate";
@@ -97,7 +98,10 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
         }
     }
 
-    /** Checks the other files that the broker reads at startup, such as the CA for user certificates. */
+    /**
+     * Loads all credential files as the broker does at startup, and returns a problem if that fails. This covers the
+     * files that have no check of their own, such as the CA for user certificates.
+     */
     private Optional<SystemCheckResult> rejectedAtStart() {
         try {
             var unused = new BrokerContext(config, clock, FatalErrorHandler.HALT);

@@ -97,7 +97,7 @@ final class LateBoundRaftNodeProxy implements RaftNode {
         started().trim(upToIndex);
     }
 
-    /** Does nothing: the code that started the node closes it. */
+    /** Does nothing, because this proxy does not own the Raft node. The code that started the node closes it. */
     @Override
     public void close() {}
 

@@ -13,20 +13,24 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs periodic tasks that may block on disk I/O. It flushes the applied state, so that a restart replays little (D10:
- * after 256 MiB of applied log, or after a minute with changes), and enforces retention. Retention is checked both on a
- * timer and by bytes written, because a fast producer can fill the log between two ticks.
+ * Runs periodic tasks that may block on disk I/O. It flushes the state store, so that a restart has few log entries to
+ * replay (design decision D10: after 256 MiB of applied log, or after a minute with changes). It also enforces log
+ * retention. Retention is checked both on a timer and after a number of bytes has been written, because a fast producer
+ * can fill the log between two timer ticks.
  */
 final class MaintenanceScheduler implements AutoCloseable {
 
     static final long FLUSH_BYTES = 256L << 20;
     static final long FLUSH_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /** The flush interval while the disk is full. A successful flush shows that space is available again. */
+    /**
+     * The interval between attempts to flush the state store while the disk is full. A successful flush shows that
+     * space is available again.
+     */
     private static final long FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long CHECK_MILLIS = 500;
     private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** The time that the log gets to drop segments before retention is checked again. */
+    /** The delay before log retention is checked again while the Raft log is still deleting old segments. */
     private static final long DROP_MILLIS = 20;
 
     private final BrokerStateMachine machine;
@@ -42,8 +46,9 @@ final class MaintenanceScheduler implements AutoCloseable {
     /**
      * Creates the scheduler.
      *
-     * @param sample a task that runs twice a second
-     * @param onFatal stops the replica, because a store that cannot be flushed cannot be trusted
+     * @param sample additional periodic work, such as sampling metrics, which runs twice a second
+     * @param onFatal stops the replica when a task fails, because a state store that cannot be flushed cannot be
+     *     trusted
      */
     MaintenanceScheduler(
             BrokerStateMachine machine,
@@ -79,8 +84,8 @@ final class MaintenanceScheduler implements AutoCloseable {
         try {
             var unused = thread.schedule(() -> runOrStop(task), delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            // Safe to ignore: this scheduler is already closed, while the stopping replica still applies its last
-            // entries.
+            // Safe to ignore: during shutdown, the replica may apply its last log entries and request a retention check
+            // after this scheduler has been closed.
         }
     }
 
@@ -106,7 +111,8 @@ final class MaintenanceScheduler implements AutoCloseable {
             machine.flush();
             flushedNanos = nowNanos;
         }
-        // Check more often when space is short, because a full log rejects sends until the next check.
+        // Check retention on every tick while log space is short, because a full log rejects sends until a retention
+        // check frees space.
         if (retention.isShortOfSpace() || nowNanos - retentionNanos >= RETENTION_NANOS) {
             checkRetention();
         }
@@ -125,7 +131,7 @@ final class MaintenanceScheduler implements AutoCloseable {
         return bytes >= FLUSH_BYTES || (bytes > 0 && sinceLastNanos >= FLUSH_NANOS);
     }
 
-    /** Waits for a flush or retention check in progress. */
+    /** Stops the scheduler, and waits for a running state store flush or retention check to finish. */
     @Override
     public void close() {
         thread.shutdown();

@@ -16,7 +16,8 @@ import io.argosy.server.process.ComponentLifecycle;
 import java.util.Set;
 
 /**
- * Assembles the message search of this replica. Its on-disk index is derived from the log and can be deleted safely.
+ * Assembles the components with which this replica searches stored messages, for example by ID or key. The on-disk
+ * search index is derived from the log and can be deleted safely.
  */
 final class MessageSearchWiring implements AdminDependencies.MessageLookup {
 
@@ -67,7 +68,8 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
     }
 
     /**
-     * Rejects searches on a follower that is still backfilling older entries, so that the caller tries another replica.
+     * Rejects a message search if this replica is a follower that is still copying older log entries from a peer. The
+     * caller then tries another replica.
      */
     private void requireOlderLog() {
         RaftStatus status = node.status();

@@ -78,7 +78,10 @@ final class RegistrationWiring {
         return all;
     }
 
-    /** Starts registering with the name servers and reporting each change. */
+    /**
+     * Starts registering this replica with the name servers, and subscribes to the changes that must be reported to
+     * them, such as a new leader.
+     */
     void start() {
         layer.leadership().onChange(registrar::standingChanged);
         ports.catchingUp.whenOver(registrar::standingChanged);
@@ -89,8 +92,9 @@ final class RegistrationWiring {
     }
 
     /**
-     * Returns the Raft state to register. Returns empty if this replica is not a member, or is still catching up with a
-     * leader. Only a leader that is ready to serve claims the term.
+     * Returns the Raft state that this replica reports to the name servers. Returns empty if the replica should not
+     * register, for example because it is not a member of the Raft group or is still catching up. The replica reports
+     * itself as leader only once it is ready to serve requests.
      */
     private Optional<ReportedRaftState> standing() {
         View view = layer.leadership().view();

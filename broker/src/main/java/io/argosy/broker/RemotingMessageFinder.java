@@ -32,14 +32,18 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Looks up messages for remoting clients, on a small pool whose threads exit when idle. Each caller has its own queue
- * and uses at most one thread. The messages found count toward the caller's quotas.
+ * Looks up stored messages for clients of RocketMQ's remoting protocol, on a small thread pool whose threads exit when
+ * idle. Each caller has its own task queue and uses at most one thread. The messages found count toward the caller's
+ * quotas.
  */
 final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable {
 
     private static final int THREADS = 2;
 
-    /** The identity for the broker's own lookups. Its queue name cannot collide with a user name or host. */
+    /**
+     * The pseudo-caller for searches that the broker makes on its own behalf. The name of its task queue cannot collide
+     * with that of a real user or host.
+     */
     private static final Searcher BROKER = new Searcher("", "this broker");
 
     /** The maximum number of queued searches per caller. */
@@ -65,8 +69,9 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     /**
      * Creates the finder.
      *
-     * @param searching the search service, which is available before the first request
-     * @param answers the memory budget for responses, which is checked before each search
+     * @param searching the message search service; this future completes before the first request arrives
+     * @param answers the limit on memory held by responses to clients; a search is rejected while that memory is
+     *     exhausted
      */
     RemotingMessageFinder(
             CompletableFuture<MessageSearchWiring> searching,
@@ -139,7 +144,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                                     query.max(),
                                     ""))
                             .messages()) {
-                        // Skip delayed and half messages, which have no queue offset yet.
+                        // Skip delayed messages and uncommitted transactional messages, which have no queue offset yet.
                         if (each.offset().isPresent() && each.topicId() == topic.topicId()) {
                             messages.add(message(
                                     each.bytes(), each.queueId(), each.offset().getAsLong(), each.storedMillis()));
@@ -189,8 +194,8 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
             Consumer<String> failed) {
         try {
             threads.executeFor(searcher.queue, () -> {
-                // Check the quota when the search starts, not when it is queued, so that the check includes the
-                // caller's earlier searches.
+                // Check the caller's read quota when the search starts running, not when it is queued. By then, the
+                // caller's earlier searches have been charged to the quota.
                 Optional<UserQuota> quota = quotas.of(() -> new AuthenticationResult(searcher.user, ""));
                 Optional<BrokerError> overQuota =
                         quota.flatMap(own -> own.exhausted(TrafficDirection.OUT, nanoClock.getAsLong())
@@ -227,7 +232,8 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     }
 
     /**
-     * Returns an executor for other lookups on behalf of remoting clients. It rejects tasks while its queue is full.
+     * Returns an executor that runs other blocking lookups for RocketMQ remoting clients on the message search threads.
+     * It rejects tasks while its queue is full.
      */
     Executor thread() {
         return task -> threads.executeFor(BROKER.queue, task);

@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Looks up the addresses of the group's replicas: in the configuration, or in the Raft membership for replicas that
- * were added later. Removed replicas are not advertised.
+ * Looks up the network addresses of the replicas of this broker's Raft group. Addresses come from the configuration
+ * file, or from the Raft membership for replicas that the file does not list. Replicas that were removed from the
+ * membership are not advertised.
  */
 final class ReplicaAddressBook {
 
@@ -52,8 +53,8 @@ final class ReplicaAddressBook {
     }
 
     /**
-     * Returns the addresses advertised to clients, tools and name servers. Before the group has a membership, returns
-     * the configured replicas by ascending ID.
+     * Returns the replica addresses to advertise to clients, tools and name servers. Lists the members of the Raft
+     * group, or, before the group is bootstrapped, the configured replicas by ascending ID.
      */
     List<ReplicaAddress> advertised(RaftStatus now) {
         return now.membership()

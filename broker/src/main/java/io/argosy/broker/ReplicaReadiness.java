@@ -20,8 +20,8 @@ record ReplicaReadiness(
         StartupCatchUpTracker catchingUp) {
 
     /**
-     * Returns a warning if the disk is full. The replica stays ready: it still serves consumers, and forwards sends if
-     * another replica has space.
+     * Returns a warning if this replica's disk is full. A full disk does not fail the readiness check, because the
+     * replica still serves consumers and can forward sends to a replica that has space.
      */
     Optional<String> note() {
         return status.get().diskFull()

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Assembles one replica: its data directory, its replicated state, and the Raft node that {@link #run} starts. It also
- * holds the metrics, memory budgets and timers that all layers share.
+ * holds the metrics, memory limits and timers that the whole broker shares.
  */
 final class ReplicaWiring {
 
@@ -63,7 +63,10 @@ final class ReplicaWiring {
     final LateBoundRaftNodeProxy node;
     final MessageLog messageLog;
     final BrokerGroupRouteCache otherGroups;
-    /** The next three components are updated from the replicated cluster settings. */
+    /**
+     * Checks the permissions of clients. Like {@code namespaces} and {@code quotas} below, it is updated whenever the
+     * replicated cluster settings change.
+     */
     final ClientAuthorizer rights;
 
     final ClientNamespaces namespaces = new ClientNamespaces();
@@ -129,7 +132,10 @@ final class ReplicaWiring {
         timers = lifecycle.add("timers", new SystemTimeScheduler("client-timers-" + ground.self));
     }
 
-    /** Creates the leader layer. Call this before {@link #run}, because that layer must see every applied entry. */
+    /**
+     * Creates the components that serve requests while this replica is the Raft leader. Call this before {@link #run}
+     * starts the Raft node, because those components must see every applied log entry.
+     */
     LeaderWiring leading(ComponentLifecycle lifecycle) {
         BrokerConfig config = ground.config;
         return new LeaderWiring(

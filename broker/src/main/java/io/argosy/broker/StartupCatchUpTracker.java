@@ -14,21 +14,21 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Tracks whether a newly started replica has caught up with its group. The replica asks the leader for the commit index
- * and waits until it has applied that index. If that takes long, the group has advanced, so it asks again. There is no
- * thread: each status query performs the next step.
+ * Tracks whether a newly started replica has caught up with its leader. The replica asks the leader for the commit
+ * index and waits until it has applied that index. If that takes long, many new entries may have been committed
+ * meanwhile, so it asks again. This class has no thread; it advances whenever its status is queried.
  */
 final class StartupCatchUpTracker implements StartupCatchUpStatus {
 
     /**
-     * The time without a leader after which the replica registers anyway, so that operators can see it. Elections take
-     * far less.
+     * How long a starting replica waits for a leader before it registers with the name servers anyway, so that
+     * operators can see it. A normal election takes far less time.
      */
     private static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * A replica that is at most this many log entries behind keeps serving clients, because it catches up too quickly
-     * for a redirect to be worthwhile.
+     * A starting replica that is at most this many log entries behind the leader still serves clients. It will catch up
+     * so soon that redirecting them to another replica is not worthwhile.
      */
     private static final long LITTLE_ENTRIES = 1_000;
 
@@ -51,8 +51,8 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     private static final int ROUNDS_MAX = 10;
 
     /**
-     * How long to wait for the leader's commit index before using this replica's own commit index instead. A reachable
-     * leader always responds, even if it runs an older version.
+     * How long a starting replica waits for the leader to report its commit index. After that, the replica catches up
+     * to its own commit index instead. A reachable leader always responds, even if it runs an older version.
      */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 

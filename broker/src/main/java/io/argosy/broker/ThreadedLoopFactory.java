@@ -28,7 +28,8 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
      * Creates the factory and its worker pool.
      *
      * @param suffix the suffix of the thread names
-     * @param onFatal stops the replica, because a leader whose loop has died cannot serve requests
+     * @param onFatal stops the replica when an event loop dies, because the replica could then no longer serve requests
+     *     as leader
      */
     ThreadedLoopFactory(String suffix, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
         this.suffix = suffix;

@@ -5,21 +5,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Locates the stored batches of a queue, for protocols that send whole batches. The handler reads the entries from the
- * message log on its own threads. Unlike the other interfaces, this one works on every replica and returns its results
- * directly. It may read the state store, so it must not be called on a network thread.
+ * Finds the log entries that hold a queue's messages, for client protocols that return stored batches unchanged. The
+ * protocol handler then reads those entries from the log on its own threads. This interface works on followers as well
+ * as on the leader, and returns its results synchronously. It may read RocksDB, so it must not be called on a network
+ * thread.
  */
 public interface BatchLocatorApi {
 
     /**
-     * Validates one read request.
+     * Validates a request to read a queue from the given offset, and returns a cursor at that offset.
      *
-     * @param clientTopic the topic as the client named it, for error texts
+     * @param clientTopic the topic as the client named it, for error messages
      * @throws BrokerError if the queue does not exist, the caller may not read it, or the offset is negative
      */
     Cursor open(Caller caller, QueueName queue, String clientTopic, long offset);
 
-    /** Returns the consumer group that the caller named in its session; empty if this replica does not know it. */
+    /**
+     * Returns the consumer group that the calling client declared when it connected; empty if this replica has no such
+     * record.
+     */
     Optional<String> groupOf(Caller caller);
 
     /** Returns whether an operator has paused the consumer group. */
@@ -36,29 +40,37 @@ public interface BatchLocatorApi {
          */
         Lookup locate(int runsMax);
 
-        /** Returns the error for a located entry that could not be read from this replica's log. */
+        /**
+         * Returns the error result for the case that {@code locate} found a log entry, but the entry could not be read
+         * from this replica's log.
+         */
         Lookup unreadable();
 
-        /** Records the offset at which the response tells the client to continue. */
+        /** Records the next offset to read that was returned to the client in the fetch response. */
         void sent(long nextOffset);
 
-        /** Returns whether a request that found the end of the queue should repeat its lookup instead of waiting. */
+        /**
+         * Returns whether a fetch that found no new messages should now repeat its lookup, instead of continuing to
+         * wait for messages.
+         */
         boolean isReady();
     }
 
     /**
-     * The result of a lookup. If there are neither runs nor an error, the offset is at the end of the queue.
+     * The result of looking up which log entries hold a queue's messages. If it has neither messages nor an error, the
+     * requested offset is at the end of the queue.
      *
      * @param runs the messages found, as ranges that each lie in one log entry
-     * @param error {@code OFFSET_NOT_FOUND} if the offset is out of range, {@code PRECONDITION_FAILED} if it belongs to
-     *     a deleted topic of the same name, {@code HA_NOT_AVAILABLE} if only another replica may have the entry
-     * @param nextOffset the offset at which the client continues if there are no runs
+     * @param error {@code OFFSET_NOT_FOUND} if the offset is out of range, {@code PRECONDITION_FAILED} if the offset
+     *     belongs to a deleted topic of the same name, {@code HA_NOT_AVAILABLE} if only another replica may have the
+     *     log entry
+     * @param nextOffset the offset at which the client continues if no messages were found
      */
     record Lookup(List<ConsecutiveMessageRange> runs, Optional<BrokerError> error, long nextOffset, Bounds bounds) {}
 
     /** The oldest retained offset of a queue, and the offset that its next message will get. */
     record Bounds(long minOffset, long maxOffset) {
-        /** The bounds for a response that reports no offset range. */
+        /** The placeholder value for a response that does not report the queue's minimum and maximum offsets. */
         public static final Bounds NONE = new Bounds(0, 0);
     }
 }

@@ -22,7 +22,10 @@ public record CallContext(
         long waitedNanos)
         implements Caller {
 
-    /** Returns whether both contexts describe the same caller, ignoring the deadline and the waiting time. */
+    /**
+     * Returns whether this request and {@code other} come from the same caller. Compares all fields except the deadline
+     * and the time already waited.
+     */
     public boolean hasCallerOf(CallContext other) {
         return clientId.equals(other.clientId)
                 && identity.equals(other.identity)

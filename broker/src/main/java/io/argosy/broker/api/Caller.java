@@ -3,7 +3,10 @@ package io.argosy.broker.api;
 import io.argosy.server.session.ClientKey;
 import io.argosy.wire.access.AuthenticationResult;
 
-/** The client that makes a request, as seen by the replica that holds its connection. A stream has one caller. */
+/**
+ * The client that makes a request, as seen by the replica that the client is connected to. All requests on one gRPC
+ * stream have the same caller.
+ */
 public interface Caller {
 
     /** Returns the ID that the client reports; empty if it reports none. */
@@ -20,7 +23,10 @@ public interface Caller {
         return ClientKey.of(identity(), clientId());
     }
 
-    /** Converts a topic's full name, which includes the namespace, to the name that this client uses. */
+    /**
+     * Converts a topic's full name, which includes the namespace prefix, to the name by which this client knows the
+     * topic.
+     */
     default String ownName(String topic) {
         return topic;
     }

@@ -8,12 +8,13 @@ package io.argosy.broker.api;
  */
 public interface Completion<R> extends PendingRequest {
 
-    /** Ends the request successfully. The handler encodes the result before this method returns. */
+    /** Completes the request successfully. The protocol handler encodes the result before this method returns. */
     void complete(R result);
 
     /**
-     * Ends the request successfully unless it is cancelled, and returns whether the response was sent. A handler whose
-     * encoding takes time overrides this method to check for a cancellation after it has encoded the result.
+     * Completes the request with the result unless the client has cancelled it, and returns whether the response was
+     * sent. A protocol handler that takes long to encode results overrides this method, so that it checks for
+     * cancellation after encoding.
      */
     default boolean completeUnlessCancelled(R result) {
         if (cancelled()) {

@@ -2,7 +2,10 @@ package io.argosy.broker.api;
 
 import java.util.OptionalLong;
 
-/** Commits and looks up offsets, on the leader. Lookups complete only after a quorum has confirmed the leadership. */
+/**
+ * Commits and looks up consumer offsets. Works only on the leader. A lookup completes only after a quorum has confirmed
+ * that this replica is still the leader.
+ */
 public interface ConsumerOffsetApi {
 
     /** Stores the offset at which the consumer group continues. Completes when the change is committed in the log. */
@@ -17,9 +20,9 @@ public interface ConsumerOffsetApi {
     /**
      * The consumer group and queue whose offset is committed or looked up.
      *
-     * @param group the full name of the consumer group
-     * @param remoting whether the caller is a RocketMQ remoting consumer. For such a consumer, committed offsets and
-     *     acknowledgements are treated as one position.
+     * @param group the name of the consumer group, including its namespace
+     * @param remoting whether the caller uses RocketMQ's remoting protocol. For such a consumer, the group's committed
+     *     offset and its progress from per-message acknowledgements are treated as one position.
      */
     record GroupQueue(String group, QueueName queue, boolean remoting) {}
 
@@ -29,7 +32,7 @@ public interface ConsumerOffsetApi {
         BEGINNING,
         /** The offset that the next message will get. */
         END,
-        /** The first message that was stored at or after a time. */
+        /** The first message that was stored at or after a given timestamp. */
         TIMESTAMP
     }
 

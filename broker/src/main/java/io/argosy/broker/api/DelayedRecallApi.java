@@ -1,6 +1,6 @@
 package io.argosy.broker.api;
 
-/** Recalls messages that were published with a delivery time. */
+/** Cancels (recalls) delayed messages that have not been delivered yet. */
 public interface DelayedRecallApi {
 
     /**

@@ -5,11 +5,16 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** Commits and rolls back half messages. The first resolution of a transaction is final, and it can be retried. */
+/**
+ * Commits and rolls back transactional messages (half messages in RocketMQ's terms), which are stored but stay
+ * invisible to consumers until they are committed. The first decision about a transaction is final, and the request can
+ * be retried.
+ */
 public interface EndTransactionApi {
 
     /**
-     * Ends transactions. If one of them cannot be decided at the moment, the whole request fails and must be retried.
+     * Commits or rolls back the transactions in the request. If the broker temporarily cannot process one of them, the
+     * whole request fails and must be retried.
      *
      * @param completion receives one element for each transaction, in the order of the request; an empty element means
      *     success
@@ -20,35 +25,45 @@ public interface EndTransactionApi {
     enum Resolution {
         COMMIT,
         ROLLBACK,
-        /** The producer has not decided yet. The transaction stays open and gets another status check. */
+        /**
+         * The producer has not decided yet. The transaction stays open, and the broker asks a producer for its outcome
+         * again later.
+         */
         UNKNOWN
     }
 
-    /** The decision about a half message that was sent with {@link Publisher}. */
+    /**
+     * The producer's decision about one transactional message that was sent individually, through {@link Publisher}.
+     */
     record TransactionEnd(String transactionId, Resolution resolution) {}
 
     /**
-     * The decision to commit or roll back a range of half messages that were sent with {@link BatchPublisher}. The
-     * range is given in tickets, the consecutive IDs that the broker assigned to the half messages.
+     * The decision to commit or roll back a range of transactional messages that were sent in a batch, through
+     * {@link BatchPublisher}. The range is given in tickets, the consecutive IDs that the broker assigned to those
+     * messages.
      */
     record TicketRange(int topicId, long firstTicket, int count, boolean commit) {}
 
     /**
-     * The transactions to end. They are named either by transaction ID or by ticket (the ID of a half message that was
-     * sent in a batch).
+     * The transactions to commit or roll back. Each is identified either by its transaction ID or by a ticket, which is
+     * the ID that the broker assigns to a transactional message sent in a batch.
      *
      * @param brokerGroup the broker group that issued the tickets
      */
     record EndRequest(List<TransactionEnd> ends, List<TicketRange> ranges, String brokerGroup) {}
 
-    /** Encodes the status checks that the leader sends to producers about open transactions. A handler implements it. */
+    /**
+     * Encodes the requests with which the leader asks a producer whether an open transaction should commit or roll
+     * back. A client protocol handler implements this interface.
+     */
     @FunctionalInterface
     interface StatusCheckEncoder {
 
         /**
-         * Encodes a status check, for sending by the replica to which the producer is connected.
+         * Encodes a request that asks a producer for the outcome of an open transaction. The replica that the producer
+         * is connected to sends the request.
          *
-         * @param halfMessage the message as a consumer would receive it
+         * @param halfMessage the uncommitted transactional message, as a consumer would receive it
          * @throws IOException if the message cannot be parsed
          */
         ByteBuffer encode(ByteBuffer halfMessage, String transactionId) throws IOException;

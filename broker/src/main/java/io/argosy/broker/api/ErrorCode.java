@@ -21,7 +21,10 @@ public enum ErrorCode {
     ILLEGAL_OFFSET,
     INVALID_RECEIPT_HANDLE,
     INVALID_TRANSACTION_ID,
-    /** The message does not match its declared type, or its topic. */
+    /**
+     * The message's properties conflict with its declared type (normal, FIFO, delayed or transactional), or its topic
+     * does not accept that type.
+     */
     MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
     MESSAGE_CORRUPTED,
     MESSAGE_BODY_EMPTY,

@@ -6,25 +6,31 @@ import io.argosy.proto.v1.SoughtPlaces;
 import java.time.Duration;
 import java.util.List;
 
-/** Tracks the members of consumer groups whose clients divide the queues among themselves, as remoting consumers do. */
+/**
+ * Tracks the members of consumer groups that assign queues on the client side, as consumers of RocketMQ's remoting
+ * protocol do.
+ */
 public interface GroupMembershipApi {
 
     /**
-     * Long-polls the member list of a group. Completes when the list differs from the one that the caller knows, or on
-     * timeout. The request also acts as a heartbeat: a consumer is a member while its request is pending, and for a few
-     * seconds afterwards.
+     * Long-polls the member list of a consumer group. Completes when the list differs from the list in the request, or
+     * on timeout. The request also acts as a heartbeat: a consumer is a member while its request is outstanding, and
+     * for a few seconds afterwards.
      */
     void watch(CallContext context, WatchRequest request, Completion<WatchResult> completion);
 
     /**
-     * A request for the members of a consumer group.
+     * A long-poll request for the members of a consumer group.
      *
-     * @param member the caller's member ID; empty if the caller only looks up the members
-     * @param connection identifies one of the member's connections, of which it has one per replica
-     * @param known the members in the previous result
-     * @param filters the member's filter for each of the topics; empty if an older replica forwarded the request
+     * @param member the caller's member ID; empty if the caller only looks up the members and does not join
+     * @param connection the ID of the client connection that this request is for; a member has one connection per
+     *     replica
+     * @param known the member list that the caller received last
+     * @param filters the member's filter for each of {@code topics}; empty if a replica of an older version forwarded
+     *     the request
      * @param replicaId the replica that holds the connection; 0 if it is unknown
-     * @param changedConnection a connection whose subscription has changed, so that its pending request must complete
+     * @param changedConnection the ID of a connection whose subscription has changed; the outstanding long poll of that
+     *     connection is completed
      */
     record WatchRequest(
             String group,
@@ -39,7 +45,10 @@ public interface GroupMembershipApi {
             Duration waitMax,
             String changedConnection) {
 
-        /** Returns a request that completes immediately and does not make the caller a member. */
+        /**
+         * Returns a request that only reads the consumer group's current members. It completes immediately and does not
+         * add the caller to the group.
+         */
         public static WatchRequest lookup(String group, List<String> topics, String changedConnection) {
             ConsumerMode none = ConsumerMode.getDefaultInstance();
             return new WatchRequest(
@@ -48,10 +57,10 @@ public interface GroupMembershipApi {
     }
 
     /**
-     * The current members.
+     * The current members of a consumer group, as returned to one of them.
      *
      * @param members the sorted IDs of the members with which the caller shares queues
-     * @param resets the offset resets by an operator that this member has not been told about yet
+     * @param resets the offset resets that an operator has made and that the caller has not been told about yet
      */
     record WatchResult(List<String> members, List<SoughtPlaces> resets) {}
 }

@@ -18,8 +18,8 @@ public interface PendingRequest {
     void notLeader();
 
     /**
-     * Ends a request that may or may not take effect because this replica lost its leadership. It can be retried
-     * unchanged at the next leader, which deduplicates it.
+     * Ends a request whose outcome is unknown because this replica lost its leadership while processing it. The request
+     * can be retried unchanged, because the next leader deduplicates it.
      */
     default void outcomeUnknown() {
         notLeader();

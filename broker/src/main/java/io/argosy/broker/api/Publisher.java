@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Publishes individual messages: normal, ordered, delayed and half messages. A request can always be retried. Messages
- * that were already stored are deduplicated by their IDs and get their original offsets.
+ * Publishes individual messages, which may be normal, ordered, delayed or transactional. A request can always be
+ * retried: messages that were already stored are deduplicated by their IDs, and the response has their original
+ * offsets.
  */
 public interface Publisher {
 
@@ -27,9 +28,11 @@ public interface Publisher {
     /**
      * The messages to publish.
      *
-     * @param messages each message in its stored format, from position to limit; the bytes must not change afterwards
-     * @param senderId identifies a remoting producer for deduplication, because its client ID differs between replicas;
-     *     0 for other producers. Messages with a sender ID are validated by the remoting protocol's attribute rules.
+     * @param messages each message in its stored format, between the buffer's position and limit; the bytes must not
+     *     change afterwards
+     * @param senderId the deduplication ID of a producer that uses RocketMQ's remoting protocol, and 0 for other
+     *     producers. Such a producer's client ID cannot serve this purpose, because it differs between replicas. A
+     *     nonzero value also selects the remoting protocol's rules for validating message attributes.
      */
     record SendRequest(List<ByteBuffer> messages, long senderId, QueueSelection queueSelection) {}
 
@@ -37,20 +40,22 @@ public interface Publisher {
      * The outcome of a send.
      *
      * @param messages the results in the order of the request
-     * @param groupQueues the number of queues over which the topic spreads message groups, which a producer needs to
-     *     send ordered messages in batches; 0 if the topic does not accept such batches
+     * @param groupQueues the number of queues over which the topic spreads message groups (ordering keys). A producer
+     *     needs this number to batch ordered messages by queue. It is 0 if the topic does not accept such batches.
      */
     record SendResult(List<MessageResult> messages, int groupQueues) {}
 
     /**
-     * The outcome for one message.
+     * The outcome of publishing one message.
      *
-     * @param messageId the UTF-8 bytes of the ID, from position to limit
+     * @param messageId the UTF-8 bytes of the message ID, between the buffer's position and limit
      * @param error empty if the message was stored
-     * @param offset the queue offset; 0 for a delayed or half message, which is not in a queue yet
-     * @param topicNumber the topic's number in the offset IDs of remoting clients; 0 without a sender ID
-     * @param transactionId present for a half message; see {@link EndTransactionApi}
-     * @param recallHandle present for a delayed message; see {@link DelayedRecallApi}
+     * @param offset the queue offset; 0 for a delayed or transactional message, which is not in a queue yet
+     * @param topicNumber the number that stands for the topic in the offset-based message IDs of RocketMQ remoting
+     *     clients; 0 for other clients
+     * @param transactionId present for a transactional message; see {@link EndTransactionApi}
+     * @param recallHandle the token for cancelling a delayed message, and empty for other messages; see
+     *     {@link DelayedRecallApi}
      */
     record MessageResult(
             ByteBuffer messageId,

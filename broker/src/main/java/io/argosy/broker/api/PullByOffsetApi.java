@@ -4,25 +4,39 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads single messages from a queue by offset, on the leader. Reading changes no offset and takes no lease. */
+/**
+ * Reads individual messages from a queue by offset. Works only on the leader. A read neither commits an offset nor
+ * hides the messages from other consumers.
+ */
 public interface PullByOffsetApi {
 
-    /** Reads the selected messages from the offset on, and waits for a message if there is none. */
+    /**
+     * Reads the messages that match the request's filter, starting at the request's offset. Waits (long-polls) if there
+     * is no such message yet.
+     */
     void pull(CallContext context, PullRequest request, Completion<PullResult> completion);
 
     /** The kind of client that pulls. */
     enum PullMode {
-        /** A lookup of particular messages. It has no position in the queue, and ignores a pause of the group. */
+        /**
+         * A one-off read of particular messages. It does not count as a consumer's position in the queue, and works
+         * even while the consumer group is paused.
+         */
         LOOKUP,
         /** A consumer that works through the queue. */
         CONSUMER,
-        /** A RocketMQ remoting consumer, whose pulls the leader coordinates with the other members of its group. */
+        /**
+         * A consumer that uses RocketMQ's remoting protocol. The leader coordinates its pulls with those of the other
+         * members of its consumer group.
+         */
         REMOTING_CONSUMER
     }
 
     /**
-     * @param group the full name of the consumer group
-     * @param messagesMax the maximum size of the result; the broker may lower it
+     * A request to read messages from a queue, starting at an offset.
+     *
+     * @param group the name of the consumer group, including its namespace
+     * @param messagesMax the maximum number of messages to return; the broker may lower it
      * @param waitMax how long to wait for a message; the broker may shorten it
      */
     record PullRequest(
@@ -35,10 +49,13 @@ public interface PullByOffsetApi {
             PullMode mode) {}
 
     /**
+     * The result of reading a queue by offset.
+     *
      * @param nextOffset the offset at which the consumer continues, even if there are no messages
-     * @param error why there are no messages: {@code MESSAGE_NOT_FOUND} if none arrived in time, {@code OFFSET_NOT_FOUND}
-     *     if the offset is out of range, {@code PRECONDITION_FAILED} if it belongs to a deleted topic of the same name
-     *     ({@code OFFSET_NOT_FOUND} for a remoting consumer)
+     * @param error why there are no messages: {@code MESSAGE_NOT_FOUND} if none arrived in time,
+     *     {@code OFFSET_NOT_FOUND} if the offset is out of range, or {@code PRECONDITION_FAILED} if the offset belongs
+     *     to a deleted topic of the same name. A RocketMQ remoting consumer gets {@code OFFSET_NOT_FOUND} in the last
+     *     case too.
      */
     record PullResult(List<DeliveredMessage> messages, long nextOffset, Optional<BrokerError> error) {
 

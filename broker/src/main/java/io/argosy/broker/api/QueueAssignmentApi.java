@@ -4,28 +4,38 @@ import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 
-/** Divides the queues of a topic among the members of a consumer group that read by offset, on the leader. */
+/**
+ * Assigns the queues of a topic to the members of a consumer group, for consumers that read by offset. Works only on
+ * the leader.
+ */
 public interface QueueAssignmentApi {
 
     /**
-     * Returns the IDs of the queues that the member may read. The request is also the member's heartbeat. It completes
-     * when the result differs from the queues that the member holds, or when the waiting time is over.
+     * Long-polls the IDs of the queues that are assigned to a consumer group member. Completes when the assignment
+     * differs from the queues that the member is currently reading, or on timeout. The request is also the member's
+     * heartbeat.
      */
     void assign(CallContext context, AssignmentRequest request, Completion<BitSet> completion);
 
-    /** How queues are divided. The numbers of queues of two members differ by at most one. */
+    /**
+     * How a topic's queues are divided among the members of a consumer group. With every strategy, the members' queue
+     * counts differ by at most one.
+     */
     enum Strategy {
         /** Members keep their queues as far as possible. */
         STICKY,
         /** Round-robin, in the order of the members' names. */
         EVEN,
-        /** Consecutive queues, in the order of the members' names. */
+        /** Each member gets a contiguous range of queues, in the order of the members' names. */
         RANGE
     }
 
     /**
-     * @param sequence increases with each request of the member, so that a delayed request changes nothing
-     * @param held the IDs of the queues that the member is reading
+     * A consumer group member's request for its queue assignment.
+     *
+     * @param sequence a number that increases with each request of the member, so that a request that arrives out of
+     *     order changes nothing
+     * @param held the IDs of the queues that the member is currently reading
      * @param leaving whether the member leaves the group and releases all its queues
      */
     record AssignmentRequest(

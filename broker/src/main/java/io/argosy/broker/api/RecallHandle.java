@@ -12,10 +12,11 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * The decoded form of a recall handle or a transaction ID. A client uses a recall handle to cancel a delayed message,
- * and a transaction ID to commit or roll back a half message. {@link RecallHandleCodec} defines the text form.
+ * The decoded form of a recall handle or a transaction ID, which share one format. A client uses a recall handle to
+ * cancel a delayed message, and a transaction ID to commit or roll back a transactional message.
+ * {@link RecallHandleCodec} defines the text form.
  *
- * @param dueMillis the delivery time; 0 for a half message
+ * @param dueMillis the delivery time of a delayed message; 0 for a transactional message
  */
 public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
 
@@ -28,8 +29,9 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
     }
 
     /**
-     * Returns a text for the client that explains why a delayed message no longer awaits delivery. The broker remembers
-     * for one day that a message was recalled.
+     * Returns the explanation for a client that tries to cancel a delayed message that is no longer waiting for
+     * delivery. The broker remembers a cancellation for only one day, so the fate of an older message is reported as
+     * unknown.
      */
     public String fate(long nowMillis) {
         String due = "it was due at " + Instant.ofEpochMilli(dueMillis);
@@ -39,7 +41,7 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
                 : "unknown: " + due + ", and the broker no longer records whether it was recalled before that";
     }
 
-    /** Returns empty if the text is not a handle that a broker issued. */
+    /** Parses a recall handle or transaction ID. Returns empty if the text is malformed or has a wrong checksum. */
     public static Optional<RecallHandle> decode(String text) {
         try {
             ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));

@@ -5,55 +5,74 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Consumes messages under leases, on the leader. A received message is invisible to the other consumers of the group
- * until its lease ends, and its receipt handle identifies the lease. Except for {@link #receive}, a request completes
- * when its change is committed in the log. Consumer groups and topics have their full names.
+ * Consumes messages with per-message acknowledgement. Works only on the leader. A received message is leased: it is
+ * invisible to the other consumers of the consumer group until the lease ends. The message's receipt handle identifies
+ * the lease. Except for {@link #receive}, a request completes when its change is committed in the log. Consumer group
+ * and topic names include their namespace.
  */
 public interface ReceiveAndAckApi {
 
-    /** Leases at least one message. Rejects with {@code MESSAGE_NOT_FOUND} if none becomes available in time. */
+    /**
+     * Receives at least one message and leases it to the caller, which hides it from the rest of the consumer group.
+     * Fails with {@code MESSAGE_NOT_FOUND} if no message becomes available in time.
+     */
     void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion);
 
     /** Acknowledges messages. The result has the list positions of the receipt handles that were invalid. */
     void ack(CallContext context, GroupTopic source, List<String> receiptHandles, Completion<BitSet> completion);
 
-    /** Extends renewable leases. The result has the list positions of the receipt handles whose lease has ended. */
+    /**
+     * Extends the leases of received messages, so that they are not redelivered while the consumer is still processing
+     * them. The result has the list positions of the receipt handles whose lease has already ended.
+     */
     void renew(CallContext context, GroupTopic source, List<String> receiptHandles, Completion<BitSet> completion);
 
     /**
-     * Changes when a message becomes visible again; for a push consumer, this is a negative acknowledgement. The result
-     * is the receipt handle that is valid from now on.
+     * Changes when a received but unacknowledged message becomes available for redelivery. A push consumer uses this as
+     * a negative acknowledgement. The result is the receipt handle to use for the message from now on.
      */
     void changeInvisibleDuration(CallContext context, VisibilityChange change, Completion<String> completion);
 
-    /** Moves a message to the group's dead-letter queue. Also succeeds if the lease has ended. */
+    /**
+     * Moves a received message to the consumer group's dead-letter queue. The request succeeds even if the consumer's
+     * lease on the message has already ended.
+     */
     void deadLetter(CallContext context, GroupTopic source, String receiptHandle, Completion<EmptyResult> completion);
 
     /** A topic and the consumer group that consumes it. */
     record GroupTopic(String group, String topic) {}
 
-    /** Determines how long a lease lasts. */
+    /**
+     * Determines how long a lease lasts, which is the time for which a delivered message is hidden from the other
+     * consumers of its group.
+     */
     enum LeaseMode {
-        /** The lease lasts for the invisible duration of the request; used by simple consumers. */
+        /**
+         * The message is hidden from other consumers for the fixed time given in the receive request. RocketMQ's
+         * SimpleConsumer uses this mode.
+         */
         TIMED,
         /**
-         * The lease lasts while the client is alive, up to the group's acknowledgement timeout; used by push consumers.
+         * The message is hidden from other consumers while the receiving client is alive, up to the consumer group's
+         * acknowledgement timeout. Push consumers use this mode.
          */
         PUSH,
         /**
-         * The lease lasts while the client calls {@link #renew}. Behaves like {@link #PUSH} if the feature level has no
-         * renewable leases.
+         * The message is hidden from other consumers as long as the client keeps calling {@link #renew}. Behaves like
+         * {@link #PUSH} if the cluster's feature level does not support renewal yet.
          */
         RENEWABLE
     }
 
     /**
-     * A request to lease messages.
+     * A request to receive messages, which are then hidden from other consumers until they are acknowledged or time
+     * out.
      *
-     * @param messagesMax the maximum size of the result; the broker may lower it
+     * @param messagesMax the maximum number of messages to return; the broker may lower it
      * @param waitMax how long to wait for a message; the broker may shorten it
-     * @param invisibleDuration applies only to {@link LeaseMode#TIMED}
-     * @param attemptId may be empty; a retry with the same ID gets the messages of the lost response
+     * @param invisibleDuration how long the messages stay hidden; applies only to {@link LeaseMode#TIMED}
+     * @param attemptId an ID for retries, which may be empty. If a response is lost, a retry with the same ID gets the
+     *     same messages.
      */
     record ReceiveRequest(
             GroupTopic source,
@@ -65,8 +84,11 @@ public interface ReceiveAndAckApi {
             String attemptId) {}
 
     /**
+     * A request to change when a received but unacknowledged message is redelivered.
+     *
      * @param failure why a push consumer failed to process the message; may be empty
-     * @param enforceBackoff whether a push consumer gets at least the default retry delay, even if its group sets none
+     * @param enforceBackoff whether to delay the redelivery to a push consumer by at least the default retry delay,
+     *     even if its consumer group configures no delays
      */
     record VisibilityChange(
             GroupTopic source,

@@ -1,6 +1,9 @@
 package io.argosy.broker.api;
 
-/** Creates topics for producers, under the same conditions under which their first message would create them. */
+/**
+ * Creates a topic at a producer's explicit request. This is allowed only if sending a message to the topic would
+ * auto-create it.
+ */
 public interface TopicCreator {
 
     /** Creates the topic unless it exists. An existing topic with another queue count is an error. Safe to retry. */

@@ -14,11 +14,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Replicates two facts about each consumer group, so that the next leader knows them: whether the group broadcasts, and
- * since which Raft term it has had pull or remoting consumers connected. See docs/adr/0035.
+ * Replicates two facts about each consumer group, so that the next leader knows them. The first is whether the group is
+ * in broadcast mode, in which every consumer gets every message. The second is since which Raft term the group has had
+ * connected consumers that read by offset (pull consumers and RocketMQ remoting consumers). See docs/adr/0035.
  *
- * <p>The records are stored in a bounded table, and each counts against the user whose consumer caused it. Valid on the
- * leader; thread-safe. No lock is held while a record changes, because the change may propose a log entry.
+ * <p>The records are stored in a table of bounded size, and each is charged to the user whose consumer caused it. Valid
+ * on the leader; thread-safe. No lock is held while a record changes, because the change may propose a log entry.
  */
 final class ConsumeModeTracker {
 
@@ -32,7 +33,8 @@ final class ConsumeModeTracker {
     private Term term = new Term(0, 0);
 
     /**
-     * The groups that may have a record of connected consumers, which must be removed once those consumers are gone.
+     * The consumer groups that the replicated state may list as having connected consumers. They are checked
+     * periodically, so that a group's record is removed once its consumers are gone.
      */
     private final Set<String> watched = new HashSet<>();
 
@@ -43,7 +45,10 @@ final class ConsumeModeTracker {
         this.nanoClock = nanoClock;
     }
 
-    /** Returns whether the group's most recent consumer broadcasts, even if that consumer has stopped. */
+    /**
+     * Returns whether the consumer group's most recent consumer used broadcast mode (every consumer gets every
+     * message), even if that consumer has stopped.
+     */
     boolean broadcasts(String group) {
         return recorder.get(broadcastKey(group)) != 0;
     }
@@ -52,13 +57,19 @@ final class ConsumeModeTracker {
         recorder.put(user, broadcastKey(group), broadcasts ? 1 : 0);
     }
 
-    /** Deletes both records of the group. */
+    /**
+     * Deletes what is recorded about the consumer group: whether it uses broadcast mode, and whether it has connected
+     * consumers.
+     */
     void forget(String group) {
         recorder.remove(broadcastKey(group));
         recorder.remove(connectedKey(group));
     }
 
-    /** Records that the group has a pull or remoting consumer. */
+    /**
+     * Records in the replicated state that the consumer group has a connected consumer that reads by offset (a pull
+     * consumer or a RocketMQ remoting consumer).
+     */
     void connected(String user, String group) {
         long number = term().number;
         watch(group);
@@ -73,10 +84,10 @@ final class ConsumeModeTracker {
     }
 
     /**
-     * Records that the given groups have pull or remoting consumers, and that this leader knows of none in other
-     * groups.
+     * Records that exactly the given consumer groups have connected consumers that read by offset. The records of other
+     * groups are removed, unless their consumers may still be reconnecting after a leader change.
      *
-     * @param usersByGroup for each group, the user of one of those consumers
+     * @param usersByGroup for each consumer group, the user of one of its connected consumers
      */
     void onlyConnected(Map<String, String> usersByGroup) {
         usersByGroup.forEach((group, user) -> connected(user, group));
@@ -97,8 +108,8 @@ final class ConsumeModeTracker {
     }
 
     /**
-     * Returns the time that the group's consumers still have to reconnect after a leader change. Until then, this
-     * leader may not know all of them. Empty if no reconnection is expected.
+     * Returns how much longer this new leader waits for the consumer group's consumers to reconnect after a leader
+     * change. During that time, the leader may not know all of them. Returns empty if no reconnection is expected.
      */
     Optional<Duration> reconnectTimeLeft(String group) {
         Term now = term();
@@ -108,8 +119,8 @@ final class ConsumeModeTracker {
     }
 
     /**
-     * Returns the current term. Its start time is taken at its first use, which is never before this replica became the
-     * leader.
+     * Returns the current Raft term with its start time. The start time is that of the first call in the term, so it is
+     * never earlier than the moment at which this replica became the leader.
      */
     private synchronized Term term() {
         long number = recorder.term();

@@ -4,10 +4,15 @@ import io.argosy.broker.leader.leases.EventLoop;
 import io.argosy.broker.leader.timer.ScheduledTaskThread;
 import java.util.concurrent.Executor;
 
-/** Provides the leader layer's executors: real threads in a server, and events on virtual time in a simulation. */
+/**
+ * Provides the executors for the broker's leader-side work. A server uses real threads, and the deterministic simulator
+ * runs the same tasks on virtual time.
+ */
 public interface LeaderExecutors {
 
-    /** Creates a single-threaded event loop that owns its state. The caller must start the loop. */
+    /**
+     * Creates a single-threaded event loop, whose tasks can share state without locks. The caller must start the loop.
+     */
     EventLoop loop(String name);
 
     /** Creates a single-threaded scheduler for delayed tasks. */

@@ -81,22 +81,23 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Creates and wires the components of the leader layer. The server and the simulator both use this class, so they run
- * the same wiring. The layer is created before the Raft node starts, because it observes every applied entry; call
- * {@link #begin} once the node runs.
+ * Creates and connects the components that serve requests while this replica is the Raft leader. The server and the
+ * test simulator both use this class, so they run the same wiring. Create it before the Raft node starts, because the
+ * components must observe every applied entry. Call {@link #begin} once the node runs.
  */
 public final class LeaderWiring {
 
     /**
-     * The dependencies of the leader layer.
+     * The dependencies of the components that serve requests on the Raft leader.
      *
      * @param group the name of the broker group
      * @param node the Raft node, which need not be running yet
-     * @param timers the timers for queue assignments, group membership and queue locks
-     * @param responseBudget the memory budget for responses, shared by all client reads
-     * @param otherGroups the view of the other broker groups
-     * @param hold limits the feature level that this replica advertises
-     * @param clockChecked whether the clock skew check has run, so that a wrong clock would have been detected
+     * @param timers the timers for queue assignments, consumer group membership and queue locks
+     * @param responseBudget the limit on memory held by responses, shared by all client reads
+     * @param otherGroups what this broker knows about the other broker groups of the cluster
+     * @param hold an upper limit on the feature level that this replica advertises
+     * @param clockChecked whether this replica's clock has been compared with the other replicas' clocks, so that a
+     *     wrong clock would have been detected
      */
     public record Dependencies(
             String group,
@@ -156,7 +157,8 @@ public final class LeaderWiring {
         leadership = new LeadershipTracker(dependencies.self);
         state.machine().onRoleChange(leadership::roleChanged);
         state.machine().onApplied(leadership::applied);
-        // Messages are read from the log, so all entries after the last trimmed one are still needed.
+        // Message bodies are stored only in the Raft log, so the broker still needs every entry that retention has not
+        // trimmed.
         state.machine().readsFrom(() -> state.queues().trimIndex() + 1);
         clients = new ClientRegistry(
                 dependencies.self.value(),
@@ -282,9 +284,10 @@ public final class LeaderWiring {
     }
 
     /**
-     * Starts delivering delayed messages and checking open transactions. Call this once the Raft node runs.
+     * Starts delivering delayed messages and asking producers about the outcome of open transactions. Call this once
+     * the Raft node runs.
      *
-     * @param questions receives the source of transaction status checks
+     * @param questions a callback that is given the component that generates those requests to producers
      */
     public TransactionCheckProgress begin(
             Consumer<TransactionCheckSource> questions, StatusCheckEncoder checkEncoder, ComponentLifecycle lifecycle) {
@@ -319,8 +322,9 @@ public final class LeaderWiring {
     }
 
     /**
-     * Runs the periodic checks: feature level, group expiry, due deletions and consumer records. The maintenance thread
-     * calls this twice a second.
+     * Runs the leader's periodic tasks: raising the feature level, expiring idle consumer groups, purging deleted
+     * resources whose time has come, and replicating metadata about connected consumers. The maintenance thread calls
+     * this twice a second.
      *
      * @param featureLevel asks another replica for its feature level
      */
@@ -383,7 +387,7 @@ public final class LeaderWiring {
         return dependencies.timers;
     }
 
-    /** Returns the memory budget for responses, which all client reads share. */
+    /** Returns the limit on the memory that responses to clients may occupy. All client reads share this limit. */
     public ByteBudget responseBudget() {
         return dependencies.responseBudget;
     }
@@ -400,7 +404,10 @@ public final class LeaderWiring {
         return leadership;
     }
 
-    /** Returns the topic and permission checks, which also work on a follower. */
+    /**
+     * Returns the component that checks whether a topic exists and whether a client may use it. It also works on a
+     * follower.
+     */
     public TopicAccessChecker uses() {
         return uses;
     }
@@ -433,11 +440,15 @@ public final class LeaderWiring {
         return dependencies.clock;
     }
 
-    /** Returns the membership of remoting consumers. Joining also records the consumer and its subscriptions. */
+    /**
+     * Returns the consumer group membership API for RocketMQ remoting consumers. When a consumer joins through it, the
+     * consumer's type and subscribed topics are also recorded.
+     */
     public GroupMembershipApi members() {
         return (context, request, completion) -> {
             String group = request.group();
-            // The call checks the caller's permissions, and throws if one is missing.
+            // watch() checks the caller's permissions and throws if one is missing, so the subscriptions below are
+            // recorded only for authorized callers.
             members.watch(
                     context,
                     request,
@@ -472,7 +483,10 @@ public final class LeaderWiring {
         return offsetConsumers;
     }
 
-    /** Resets offsets with {@link ConsumeService#seek}, and notifies the group's remoting consumers. */
+    /**
+     * Resets a consumer group's offsets with {@link ConsumeService#seek}, and notifies the group's RocketMQ remoting
+     * consumers of the new offsets.
+     */
     public void seek(
             String group, int topicId, ResetMode mode, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         service.seek(group, topicId, mode, offsets, outcome -> {
@@ -488,7 +502,10 @@ public final class LeaderWiring {
         });
     }
 
-    /** Returns the reader of pending messages, which also works on a follower. */
+    /**
+     * Returns the reader of messages that are stored but not yet in a queue (delayed messages and uncommitted
+     * transactional messages). It also works on a follower.
+     */
     public PendingMessageReader bodies() {
         return bodies;
     }

@@ -22,9 +22,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Explains why an operator command would have no effect on the consumers that read by offset: pull consumers and all
- * remoting consumers. Each explanation names an alternative that works. Valid on the leader; thread-safe. See
- * docs/adr/0035.
+ * Explains why an operator command, such as an offset reset, would have no effect on consumers that track their own
+ * offsets (pull consumers and all RocketMQ remoting consumers). Each explanation names an alternative that works. Valid
+ * on the leader; thread-safe. See docs/adr/0035.
  */
 public final class NoEffectCommandExplainer {
 
@@ -33,7 +33,10 @@ public final class NoEffectCommandExplainer {
     /** The maximum number of client IDs listed in one error message. */
     private static final int NAMED_MAX = 3;
 
-    /** The type of a remoting consumer. Only a push consumer follows an offset reset while it runs. */
+    /**
+     * The type of a consumer that uses RocketMQ's remoting protocol. Only a push consumer picks up an operator's offset
+     * reset without being restarted.
+     */
     private enum Kind {
         PUSH,
         PULL,
@@ -41,10 +44,10 @@ public final class NoEffectCommandExplainer {
     }
 
     /**
-     * The type that a remoting consumer declared when it joined its group.
+     * The type (push, pull or broadcast) that a RocketMQ remoting consumer declared when it joined its consumer group.
      *
-     * @param sequence increases with each join, so that the latest one wins if several users have used the same group
-     *     and client ID
+     * @param sequence a number that increases with each join. If several users have joined with the same group and
+     *     client ID, the latest join determines the type.
      */
     private record Admission(Kind kind, long sequence) {}
 
@@ -53,7 +56,10 @@ public final class NoEffectCommandExplainer {
     private final ConsumerGroupTable applied;
     private final ConsumeModeTracker recorded;
 
-    /** The consumer types, keyed by user, consumer group and client ID. */
+    /**
+     * The type (push, pull or broadcast) of each RocketMQ remoting consumer, keyed by user, consumer group and client
+     * ID.
+     */
     private final PerUserLruCache<Admission> kinds = new PerUserLruCache<>(CLIENTS_MAX);
 
     private final AtomicLong admissions = new AtomicLong();
@@ -95,8 +101,8 @@ public final class NoEffectCommandExplainer {
     }
 
     /**
-     * Returns whether the group's most recent consumer uses broadcast mode. This flag may be all that the broker stores
-     * about such a group.
+     * Returns whether the consumer group's most recent consumer used broadcast mode. Broadcast consumers keep their
+     * offsets locally, so this flag may be all that the broker stores about the group.
      */
     public boolean isRecordedAsBroadcast(String group) {
         return recorded.broadcasts(group);
@@ -120,8 +126,8 @@ public final class NoEffectCommandExplainer {
     }
 
     /**
-     * Returns an explanation if the leader has just changed and the group's consumers may still be reconnecting; empty
-     * if this leader knows all of them.
+     * Returns a message that asks the operator to retry if the leader has just changed and the consumer group's
+     * consumers may still be reconnecting. Returns empty if this leader knows all of them.
      */
     public Optional<String> failoverProblem(String group) {
         return recorded.reconnectTimeLeft(group)
@@ -130,7 +136,10 @@ public final class NoEffectCommandExplainer {
                         + " seconds");
     }
 
-    /** Returns why an offset reset would not move the group's consumers; empty if it would. */
+    /**
+     * Returns why an operator's offset reset would have no effect on the consumer group's consumers, or empty if the
+     * reset would work.
+     */
     public Optional<String> seekProblem(String group, TopicView topic) {
         Set<String> connected = connected(group, topic, applied.hasProgress(group, topic.topicId()));
         if (broadcasts(group, connected)) {
@@ -149,7 +158,10 @@ public final class NoEffectCommandExplainer {
                         + " minutes");
     }
 
-    /** Returns why the group would still receive a message that is moved to its dead-letter queue; empty if not. */
+    /**
+     * Returns why moving a message to the dead-letter queue would not stop the consumer group from receiving it, or
+     * empty if the move would work.
+     */
     public Optional<String> moveProblem(String group, TopicView topic, int queueId, long offset) {
         Set<String> connected = connected(group, topic, false);
         if (broadcasts(group, connected)) {
@@ -163,7 +175,10 @@ public final class NoEffectCommandExplainer {
                 + group + ' ' + topic.name() + " --queue " + queueId + " --to-offset " + (offset + 1) + "'");
     }
 
-    /** Returns why the group's consumers would ignore its starting position; empty if they would not. */
+    /**
+     * Returns why the consumer group's consumers would ignore a start position that an operator sets with
+     * {@code --from}, or empty if they would use it.
+     */
     public Optional<String> startProblem(String group) {
         return recorded.broadcasts(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
@@ -183,10 +198,10 @@ public final class NoEffectCommandExplainer {
     }
 
     /**
-     * Returns the group's connected consumers that read the topic by offset.
+     * Returns the client IDs of the consumer group's connected consumers that read the topic by offset.
      *
-     * @param includeUndeclared whether to include consumers that assign queues themselves, and thus may not report
-     *     their topics
+     * @param includeUndeclared whether to also include consumers that choose their queues themselves, because they may
+     *     read the topic without reporting a subscription to it
      */
     private Set<String> connected(String group, TopicView topic, boolean includeUndeclared) {
         return clients.pulling(topic.name(), any -> includeUndeclared).getOrDefault(group, emptySortedSet());
@@ -209,7 +224,10 @@ public final class NoEffectCommandExplainer {
                 .orElse(Kind.PUSH);
     }
 
-    /** Returns whether the group's stored progress comes from offset commits, and not from acknowledgements. */
+    /**
+     * Returns whether the consumer group tracks its progress in this queue by committing offsets, rather than by
+     * acknowledging individual messages.
+     */
     private boolean commitsOffsets(String group, TopicView topic, int queueId) {
         Map<Integer, QueueProgress> queues = applied.copyOf(group, topic.topicId());
         QueueProgress queue = queues.get(queueId);

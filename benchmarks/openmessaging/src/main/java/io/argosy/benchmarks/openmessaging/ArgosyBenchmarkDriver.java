@@ -33,7 +33,10 @@ import org.apache.bookkeeper.stats.StatsLogger;
 /** Argosy's driver for the OpenMessaging Benchmark. {@code argosy.yaml} documents its settings. */
 public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
 
-    /** The maximum time to wait until the name servers know new topics. */
+    /**
+     * The maximum time to wait until newly created topics appear in the routing metadata that clients get from name
+     * servers.
+     */
     private static final Duration ROUTES_MAX = Duration.ofSeconds(30);
 
     private static final long ROUTES_AGAIN_MILLIS = 200;
@@ -89,8 +92,8 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
     }
 
     /**
-     * Creates topics with one queue per partition, and waits until the routes show those queues. A producer that
-     * started earlier would use the servers' default queue count.
+     * Creates topics with one Argosy queue per requested partition, and waits until clients can see those queues.
+     * Without this wait, a producer could start too early and use the servers' default queue count.
      */
     @Override
     @SuppressWarnings("NullAway") // Null is the only value of Void.
@@ -136,8 +139,8 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
     }
 
     /**
-     * Returns the topics whose route has a different queue count, with that count. Uses a new client, because clients
-     * cache routes.
+     * Returns each topic whose queue count, as clients see it, differs from the requested count, mapped to the count
+     * seen. Uses a new client, because clients cache topic metadata.
      */
     private Map<String, Integer> mismatches(Map<String, Integer> queuesByTopic) {
         Map<String, Integer> wrong = new LinkedHashMap<>();
@@ -245,7 +248,10 @@ public final class ArgosyBenchmarkDriver implements BenchmarkDriver {
         connections = List.of();
     }
 
-    /** Runs the work on the calling thread, because the benchmark waits for the future immediately. */
+    /**
+     * Runs {@code work} on the calling thread and returns its outcome as a completed future. Another thread would gain
+     * nothing, because the benchmark framework waits for the future immediately.
+     */
     private static <T> CompletableFuture<T> completed(Callable<T> work) {
         try {
             return CompletableFuture.completedFuture(work.call());

@@ -35,14 +35,20 @@ record DriverSettings(
     enum SendTime {
         /** Each message has a property with the time at which the benchmark sent it. */
         MESSAGE,
-        /** Messages use the time at which their batch was sent. */
+        /** Messages have no timestamp property; latency is measured from the send time of the producer's batch. */
         BATCH
     }
 
     enum Mode {
-        /** Push consumers, which acknowledge each message and share a subscription across all workers. */
+        /**
+         * Push consumers, which acknowledge each message. Consumers in all benchmark worker processes can share one
+         * subscription.
+         */
         PUSH,
-        /** Pull consumers, which commit offsets and divide a subscription's queues only within one worker. */
+        /**
+         * Pull consumers, which commit offsets. The queues of a subscription are divided only among the consumers of
+         * one benchmark worker process.
+         */
         PULL
     }
 

@@ -53,8 +53,8 @@ final class PullingConsumer implements BenchmarkConsumer {
                 return;
             } catch (ArgosyException e) {
                 if (!e.retryable()) {
-                    // Besides this log line, the stopped consumer shows up as a growing backlog in the benchmark's
-                    // report.
+                    // The failure is only logged. The benchmark's report also reveals the stopped consumer, as a
+                    // growing backlog.
                     log.error("consumer stopped thread={}", thread.getName(), e);
                     return;
                 }

@@ -25,7 +25,7 @@ record TopicProducer(Producer producer, boolean own, String topic, SendTime send
         if (sendTime == SendTime.MESSAGE) {
             message.property(SendTimestampCodec.PROPERTY, SendTimestampCodec.text(clock.millis()));
         }
-        // The key selects the queue and is also stored with the message, as in other systems.
+        // As in the drivers of other brokers, the message key selects the queue and is also stored with the message.
         key.ifPresent(text -> message.keys(text).partitionKey(text));
         Outcome outcome = new Outcome();
         producer.sendAsync(message.build(), outcome);

@@ -24,16 +24,24 @@ public final class AccessAuditor {
 
     private static final Duration AGAIN = Duration.ofHours(1);
 
-    /** The interval between sweeps for expired deduplication entries. */
+    /**
+     * How often to scan for audit events that are old enough to be forgotten, so that they no longer suppress
+     * duplicates.
+     */
     private static final Duration LOOK = Duration.ofMinutes(1);
 
-    /** The maximum number of events of one kind per hour. */
+    /**
+     * The maximum number of audit events of one kind (read, denied request or failed login) that are recorded per hour.
+     */
     static final int MAX = 1_000;
 
-    /** The maximum number of events of one kind per hour for one user, or for one host without a user. */
+    /**
+     * The maximum number of audit events of one kind that are recorded per hour for one user. Anonymous callers are
+     * counted per host.
+     */
     static final int MAX_OF_ONE = 200;
 
-    /** The maximum recorded length of an unknown user name. */
+    /** The length to which the user name of a failed login is truncated in the audit event. */
     private static final int NAME_CHARS_MAX = 127;
 
     private record EventKey(String who, String what) {}
@@ -44,14 +52,21 @@ public final class AccessAuditor {
      */
     private static final int FULL = -1;
 
-    /** The recent events of one kind, with their times and a count per caller. */
+    /**
+     * The audit events of one kind from the last hour, with their times and a count per caller. Used for deduplication
+     * and rate limiting.
+     */
     private static final class RecentEvents {
         private final Map<EventKey, Long> notes = new HashMap<>();
         private final Map<String, Integer> counts = new HashMap<>();
         private long lookedMillis;
         private Optional<Long> fullMillis = Optional.empty();
 
-        /** Adds an event, and returns the caller's event count, 0 if the event is suppressed, or {@link #FULL}. */
+        /**
+         * Registers an audit event and returns the caller's number of events in the last hour. Returns 0 if the event
+         * must be dropped as a duplicate or because of a rate limit, and {@link #FULL} if it is the first to exceed the
+         * limit for all callers together.
+         */
         int add(EventKey note, long millis) {
             if (Math.abs(millis - lookedMillis) >= LOOK.toMillis()) {
                 lookedMillis = millis;
@@ -95,7 +110,7 @@ public final class AccessAuditor {
         this.wrongSecrets = new FailedLoginCounter();
     }
 
-    /** Sets the destination of the events. */
+    /** Sets the callback that receives the audit events. */
     public void setSink(Consumer<ChangeNote> list) {
         notes = list;
     }
@@ -132,7 +147,10 @@ public final class AccessAuditor {
         emit(NOTE_KIND_LOGIN, caller, "log in", shown.isEmpty() ? "" : "user:" + shown, why);
     }
 
-    /** Records a request of a remoting client. */
+    /**
+     * Records an audit event (a message read, a denied request or a failed login) for a client of RocketMQ's remoting
+     * protocol.
+     */
     public void remoting(RemotingAuditLog.Event event) {
         PassedOnBy by = PassedOnBy.newBuilder()
                 .setUser(event.user())
@@ -145,7 +163,10 @@ public final class AccessAuditor {
         }
     }
 
-    /** Records that a caller failed to authenticate with the cluster secret on a port for servers. */
+    /**
+     * Records that a caller failed to authenticate with the cluster secret on one of the ports for server-to-server
+     * traffic.
+     */
     public void deniedServer(String address, String why) {
         emit(NOTE_KIND_LOGIN, PassedOnBy.newBuilder().setAddress(address).build(), "connect as a server", "", why);
     }

@@ -55,8 +55,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private volatile List<String> managedByAll = List.of();
 
     /**
-     * For each user with two secrets, the last time that a client signed a request to this replica with the older
-     * secret.
+     * For each user who has both an old and a new secret during a rotation, the last time that a client signed a
+     * request to this replica with the old one.
      */
     private final Map<String, Long> olderSecretNanos = new ConcurrentHashMap<>();
 
@@ -74,8 +74,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Denies all requests until the condition is true, because a new broker group may not have copied the cluster's
-     * permissions yet.
+     * Denies all client requests until {@code known} returns true. This protects a new broker group that has not yet
+     * copied the cluster's users and permissions, and would otherwise allow everything.
      */
     public void denyUntil(BooleanSupplier known) {
         knowsCluster = known;
@@ -123,7 +123,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         }
     }
 
-    /** Returns the users whose clients still sign with the older of two secrets. */
+    /** Returns the users whose clients still sign requests with their old secret after a secret rotation. */
     public List<OlderSecret> olderSecrets() {
         long now = System.nanoTime();
         return olderSecretNanos.entrySet().stream()
@@ -140,16 +140,17 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Identifies the client by its access key, or else by its certificate. This also happens while access control is
-     * off, because it may be turned on while the request is pending.
+     * Identifies the client's user by its access key, or else by its TLS certificate. The user is identified even while
+     * access control is off, because access control may be turned on before the request completes.
      */
     public AuthenticationResult identify(ClientHeaders headers) {
         return blockIfRemote(table.identify(headers), headers.remote());
     }
 
     /**
-     * Marks a remote client without a user as blocked. The mark is part of the identity because the leader does not
-     * know where a forwarded request came from.
+     * Marks the identity as blocked if the client is anonymous, connects from another machine, and such clients are not
+     * allowed. The identity carries this flag because the request may be forwarded to the leader, which does not know
+     * where it came from.
      */
     private AuthenticationResult blockIfRemote(AuthenticationResult identity, boolean elsewhere) {
         return openToEverybody || !elsewhere || identity.isKnown() ? identity : identity.denyRemote();
@@ -175,8 +176,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Returns an error if a remote client must be rejected because it has no user. The signature is verified only if
-     * the result depends on it.
+     * Returns an error if the client is anonymous, connects from another machine, and such clients are not allowed. The
+     * request's signature is verified only if the result depends on it.
      */
     private Optional<BrokerError> keptOut(
             ClientHeaders headers, Function<ClientHeaders, AuthenticationResult> identity) {
@@ -187,8 +188,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     public AuthenticationResult identify(String accessKey, ByteString signed, String signature, boolean operator) {
         AccessTable now = table;
         AuthenticationResult identity = now.identify(accessKey, signed.toByteArray(), signature);
-        // While access control is off or log-only, a client with a wrong key is treated as anonymous, so that its
-        // application keeps working.
+        // While access control is off or only logs violations, a client with a wrong access key is treated as anonymous
+        // instead of being rejected, so that its application keeps working.
         return identity.isKnown() || operator || !(now.isOff() || now.isLogOnly())
                 ? identity
                 : AuthenticationResult.NONE;
@@ -200,9 +201,9 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Identifies the client, and also accepts a remoting signature that a name server has relayed. Such a signature has
-     * no timestamp and could be replayed. Use this method only for a route lookup, or if the request is checked against
-     * the signed bytes.
+     * Identifies the client like {@code identify}, but also accepts the signature of a RocketMQ remoting request that a
+     * name server has forwarded. Such a signature has no timestamp and could be replayed. Use this method only for a
+     * topic route lookup, or if the caller verifies that the request matches the signed bytes.
      */
     public AuthenticationResult identifyRelayed(ClientHeaders headers) {
         return RemotingSignature.of(headers)
@@ -323,8 +324,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         }
         Caller caller = new Session(headers.clientId(), identify(headers), address);
         List<AccessPermission> wanted = new ArrayList<>();
-        // An admin tool names its group only to browse messages. Receiving or committing in that group still requires
-        // the permission.
+        // Admin tools declare a special consumer group only to browse messages, so they need no permission on it here.
+        // Receiving messages or committing offsets in that group still requires the permission.
         if (!claim.group().isEmpty() && !ResourceNames.isToolGroup(claim.group())) {
             wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
         }
@@ -341,8 +342,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Checks that a client may look up a topic's route. Any permission on the topic suffices, because the client's
-     * intent is not known yet.
+     * Checks that a client may look up which brokers host a topic (its route). Any permission on the topic suffices,
+     * because it is not known yet whether the client will produce or consume.
      *
      * @param address the client's remote address
      * @return the error for the client, or empty if it is authorized
@@ -375,8 +376,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Returns an error if the client's identity rules out every permission, and empty otherwise. Call this before
-     * keeping any state for the client.
+     * Returns an error if a client with this identity can have no permission at all, for example because its user is
+     * unknown or disabled. Call this before allocating any state for the client.
      */
     public Optional<BrokerError> identityError(AuthenticationResult identity) {
         if (identity.isRemoteDenied()) {
@@ -389,7 +390,10 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         return now.isLogOnly() || now.isActive(identity.user()) ? Optional.empty() : Optional.of(unknown(identity));
     }
 
-    /** Returns whether access keys are ignored because the broker is open to all clients. */
+    /**
+     * Returns whether access keys are ignored, because access control is off and anonymous clients may connect from any
+     * machine.
+     */
     public boolean ignoresKeys() {
         return table.isOff() && openToEverybody;
     }
@@ -399,7 +403,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         return table;
     }
 
-    /** Returns the record of the permissions that this replica's clients lacked. */
+    /** Returns the tracker that records which permissions this replica's clients needed but did not have. */
     public MissingPermissionTracker missing() {
         return missing;
     }

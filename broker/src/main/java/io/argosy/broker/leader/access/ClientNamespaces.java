@@ -13,7 +13,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This replica's view of the client namespaces that the cluster isolates. Callable from any thread. */
+/**
+ * This replica's copy of the list of isolated client namespaces. Clients in such a namespace have their own topic and
+ * consumer group names, separate from those of other clients. Callable from any thread.
+ */
 public final class ClientNamespaces implements Supplier<Namespaces> {
 
     private static final Logger log = LoggerFactory.getLogger(ClientNamespaces.class);
@@ -54,7 +57,10 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
         }
     }
 
-    /** Runs the action on the applier thread whenever the namespaces or the access control mode change. */
+    /**
+     * Registers an action that runs whenever the list of namespaces changes, or access control is turned on or off. The
+     * action runs on the thread that applies Raft log entries.
+     */
     public void onChange(Runnable action) {
         listeners.add(action);
     }
@@ -65,8 +71,8 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
     }
 
     /**
-     * Returns the namespaces as reported to name servers, including whether access control is on and whether any
-     * cluster settings exist.
+     * Returns the list of namespaces in the form that is sent to name servers. The message also says whether access
+     * control is on, and whether this replica has any cluster settings yet.
      */
     public SeparateNamespaces toProto() {
         return toProto;

@@ -9,7 +9,7 @@ import io.argosy.wire.route.DescribeClusterService;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/** Converts cluster settings between their protocol messages and their log commands. */
+/** Converts cluster settings between their protobuf form and the Raft log command that stores them. */
 public final class ClusterSettingsConverter {
 
     private static final int CLUSTER_BYTES = 2 * Long.BYTES;
@@ -17,8 +17,9 @@ public final class ClusterSettingsConverter {
     private ClusterSettingsConverter() {}
 
     /**
-     * Returns whether the version stamp of the cluster settings is valid: its cluster ID, era (epoch), version number
-     * and home group (the broker group that accepts changes).
+     * Returns whether a version stamp of the cluster settings is well formed. It must have a cluster ID, a positive era
+     * (epoch), a positive version number, and the name of the home group, which is the broker group that accepts
+     * changes to the settings.
      */
     public static boolean isValid(SettingsStamp stamp) {
         return stamp.getClusterId().size() == CLUSTER_BYTES

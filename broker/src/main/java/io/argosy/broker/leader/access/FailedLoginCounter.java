@@ -5,15 +5,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Counts consecutive failed logins per host and user, to improve the error message. It never locks a user out: anyone
- * could abuse a lockout, and could guess secrets through client requests instead. Generated secrets are too long to
- * guess. Thread-safe.
+ * Counts consecutive failed logins per host and user, only so that the error message can offer advice after repeated
+ * failures. Users are never locked out, for three reasons: anyone could trigger a lockout, an attacker could guess
+ * secrets through ordinary client requests instead, and generated secrets are too long to guess. Thread-safe.
  */
 public final class FailedLoginCounter {
 
     static final int TRIES = 5;
 
-    /** The maximum number of (host, user) pairs. The oldest pair is evicted first. */
+    /** The maximum number of (host, user) pairs whose failed logins are counted. The oldest pair is evicted first. */
     private static final int MAX = 1_000;
 
     private final Map<String, Integer> tries = new LinkedHashMap<>() {

@@ -32,22 +32,26 @@ public final class MissingPermissionTracker {
     static final int MAX = 2_000;
 
     /**
-     * The maximum number of recorded hosts with unknown access keys. It is a separate limit, because anyone can invent
-     * keys.
+     * The maximum number of hosts that are recorded for presenting an unknown access key. These records have their own
+     * limit, so that made-up keys cannot crowd out the records of real users.
      */
     static final int ADDRESSES_MAX = 200;
 
-    /** How long a record is kept: long enough to include a weekly job. */
+    /**
+     * How long the record of a missing permission is kept after it last occurred. Eight days is long enough to catch a
+     * client that runs only weekly.
+     */
     private static final Duration KEPT = Duration.ofDays(8);
 
     /** The maximum length of a recorded client ID or resource name, both of which the client chooses. */
     private static final int CHARS_MAX = 127;
 
     /**
-     * A missing permission and the user who lacks it.
+     * A permission that a user's clients needed but did not have.
      *
-     * @param onlyRoute whether the client only looked up the route, so the publish permission would also suffice
-     * @param clientId the ID of the most recent client
+     * @param onlyRoute whether the client only looked up the topic's route. It is then unknown whether the client needs
+     *     the subscribe or the publish permission.
+     * @param clientId the ID of the most recent client that lacked the permission
      * @param address that client's remote address; empty if it is connected to another replica
      */
     public record MissingPermission(
@@ -64,7 +68,10 @@ public final class MissingPermissionTracker {
         }
     }
 
-    /** The key of a record. It excludes the client ID, which changes whenever an application restarts. */
+    /**
+     * The key under which occurrences of a missing permission are merged. It excludes the client ID, which changes
+     * whenever an application restarts.
+     */
     private record Key(AuthenticationResult identity, AccessPermission right, boolean onlyRoute) {}
 
     private final Map<Key, MissingPermission> uses = new ConcurrentHashMap<>();
@@ -85,14 +92,17 @@ public final class MissingPermissionTracker {
     }
 
     /**
-     * Returns the recorder of audit events for admin callers, whose permissions are enforced in every access control
-     * mode.
+     * Returns the auditor that records the message reads, denied requests and failed logins of admin callers. Their
+     * permissions are enforced whatever the access control mode is.
      */
     public AccessAuditor operators() {
         return operators;
     }
 
-    /** Switches to a new permission table. Records of permissions that it grants are no longer listed. */
+    /**
+     * Switches to a new table of users and permissions. A recorded missing permission is no longer listed once this
+     * table grants it.
+     */
     void setTable(AccessTable now) {
         if (table.isOff() && !now.isOff()) {
             reset();
@@ -105,8 +115,8 @@ public final class MissingPermissionTracker {
     }
 
     /**
-     * Records a route lookup by a client without any permission on the topic. It is unknown whether the client wants to
-     * read or write.
+     * Records that a client looked up a topic's route without having any permission on the topic. At that point it is
+     * unknown whether the client wants to read or write.
      */
     void addRoute(Caller caller, AccessPermission toRead) {
         add(caller, toRead, true);
@@ -125,7 +135,10 @@ public final class MissingPermissionTracker {
         }
     }
 
-    /** Adds or merges a record, and returns false if the map is full. */
+    /**
+     * Adds a missing permission to the map, or merges it with the existing entry for the key. Returns false if a new
+     * entry is needed but the map already has {@code max} entries.
+     */
     private static <K> boolean add(Map<K, MissingPermission> to, int max, K key, MissingPermission use) {
         if (to.size() >= max && !to.containsKey(key)) {
             return false;
@@ -138,7 +151,10 @@ public final class MissingPermissionTracker {
         return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX);
     }
 
-    /** Returns the records, most frequent first. Clients with unknown access keys have one record per host. */
+    /**
+     * Returns the recorded missing permissions, most frequent first. Clients with unknown access keys have one entry
+     * per host.
+     */
     public List<MissingPermission> list() {
         long from = clock.millis() - KEPT.toMillis();
         uses.values().removeIf(each -> each.lastMillis < from || isGranted(each));
@@ -163,7 +179,10 @@ public final class MissingPermissionTracker {
         return sinceMillis;
     }
 
-    /** Returns whether records were dropped because the limit was reached. */
+    /**
+     * Returns whether the list of missing permissions is incomplete, because some were dropped when it reached its
+     * maximum size.
+     */
     public boolean isIncomplete() {
         return incomplete;
     }

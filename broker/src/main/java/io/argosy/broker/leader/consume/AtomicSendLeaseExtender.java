@@ -20,12 +20,16 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Extends the leases of the consumed messages that an atomic send will acknowledge, so that they stay valid until its
- * log entry is applied. An atomic send publishes and acknowledges messages in one step.
+ * Keeps consumed messages from being redelivered while an atomic send is acknowledging them. An atomic send publishes
+ * new messages and acknowledges consumed ones in a single log entry. This class extends the leases (visibility
+ * timeouts) of the consumed messages, so that they are still valid when that entry is applied.
  */
 record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckClaimer {
 
-    /** The lease extension, which is longer than any log entry takes to commit, including retries. */
+    /**
+     * How long a consumed message stays hidden from other consumers while an atomic send acknowledges it. This is
+     * longer than any log entry takes to commit, including retries.
+     */
     private static final long HOLD_MILLIS = 60_000;
 
     private static final int SOURCES_MAX = 100;
@@ -106,7 +110,7 @@ record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckCla
                         input.handle.offset(),
                         input.handle.nonce()))
                 .toList();
-        // The log entry of the atomic send refers to these leases, so the leases must be committed first.
+        // Wait until the extended leases are committed, because the log entry of the atomic send will refer to them.
         consuming.proposer().onCommit(outcome -> {
             if (outcome.isDone()) {
                 answer.accept(new Claim.Held(leases, () -> settled(held)));
@@ -119,8 +123,8 @@ record AtomicSendLeaseExtender(ConsumeService consuming) implements AtomicAckCla
     }
 
     /**
-     * Applies the committed acknowledgements to the leader's state, even if a lease was renewed or reassigned
-     * meanwhile.
+     * Marks the consumed messages as acknowledged in the leader's memory after the atomic send has committed. This
+     * applies even to a message whose lease was renewed or given to another consumer meanwhile.
      */
     private void settled(List<ReservedInput> held) {
         LeaderSubscriptions term = consuming.term();

@@ -14,7 +14,10 @@ import io.argosy.broker.state.topic.TopicView;
 import java.util.List;
 import java.util.Optional;
 
-/** Implements {@link BatchLocatorApi} on the applied state. Committed entries never change, so any replica can serve it. */
+/**
+ * Implements {@link BatchLocatorApi} by looking up offsets in this replica's queue index. Committed log entries never
+ * change, so followers can serve these lookups too.
+ */
 public record BatchReadService(ConsumeService consuming, QueueIndex queues, ClientRegistry clients)
         implements BatchLocatorApi {
 
@@ -59,7 +62,8 @@ public record BatchReadService(ConsumeService consuming, QueueIndex queues, Clie
                 return error(ErrorCode.PRECONDITION_FAILED, text, bounds.minOffset(), bounds);
             }
             sent(offset);
-            // A follower may not have applied the end of the queue yet.
+            // Only the leader rejects an offset past the end of the queue, because a follower may simply not have
+            // applied the newest messages yet.
             boolean leading = locator.consuming.parts().leadership().view().self();
             if (offset < bounds.minOffset() || (leading && offset > bounds.maxOffset())) {
                 return outOfRange(bounds);

@@ -71,8 +71,9 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * Assembles the leader's consumer APIs, and implements the operators' commands on consumer groups. One event loop
- * thread owns the state that is not yet replicated. Worker threads load and encode messages.
+ * Assembles the leader's APIs for consumers, and implements operator commands on consumer groups, such as offset
+ * resets. A single event loop thread owns the leader's in-memory delivery state. Worker threads load and encode
+ * messages.
  */
 public final class ConsumeService implements AutoCloseable, DeadLetterOperations {
 
@@ -82,11 +83,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * The dependencies of {@link ConsumeService}.
      *
      * @param brokerGroup the name of this broker group
-     * @param workers a small thread pool that may block on the store and encodes messages
-     * @param responseBytes the memory budget for responses, shared with all other client reads
-     * @param memory the memory for tracking messages while this replica is the leader
+     * @param workers a small thread pool for encoding messages and for tasks that may block on the state store
+     * @param responseBytes the limit on memory held by responses, shared with all other client reads
+     * @param memory the limit on memory for tracking in-flight messages and backlogs while this replica is the leader
      * @param filtersKept whether the feature level allows consumers' filters to be replicated
-     * @param usersNamed whether the feature level allows log entries to name a client's user
+     * @param usersNamed whether the feature level allows log entries to contain a client's user name
      */
     public record Dependencies(
             RaftNode raft,
@@ -106,13 +107,14 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             InstantSource clock) {}
 
     /**
-     * The feature switches and settings for failed delivery attempts.
+     * The feature switches and settings that control what happens when a consumer fails to process a message.
      *
-     * @param limited whether delivery attempts are limited, which requires that all replicas support dead-letter queues
+     * @param limited whether the number of delivery attempts is limited, which requires that all replicas support
+     *     dead-letter queues
      * @param failuresKept whether log entries may include the reason for a negative acknowledgement
-     * @param backoff whether a consumer group may back off when all its messages fail, which requires that operators
-     *     can disable the backoff
-     * @param ackTimeouts whether the feature level has acknowledgement timeouts and renewable leases
+     * @param backoff whether delivery to a consumer group may be slowed down when all its messages fail, which requires
+     *     that operators can disable this behavior
+     * @param ackTimeouts whether the feature level supports acknowledgement timeouts and renewable leases
      * @param dlqRetention the retention period of dead-letter topics
      */
     public record RetryFeatures(
@@ -140,8 +142,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private volatile boolean consumed;
 
     /**
-     * Tests whether remoting consumers of a group read a topic. While they do, the group's other consumers receive
-     * nothing from that topic.
+     * Tests, for a consumer group and a topic, whether members that use RocketMQ's remoting protocol are reading the
+     * topic. While they are, members that use other protocols receive nothing from that topic.
      */
     private volatile BiPredicate<String, String> readElsewhere = (group, topic) -> false;
 
@@ -149,12 +151,15 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     private volatile Function<String, List<TopicQueues>> elsewhere = topic -> List.of();
 
-    /** Limits the number of long-polling requests; each takes one unit. */
+    /**
+     * Limits the number of concurrently waiting long-poll requests. Despite the type's name, it counts requests, not
+     * bytes.
+     */
     private final ByteBudget parkingSlots;
 
     /**
-     * Returns the name that identifies a client in its leases. It includes the user if the feature level allows that,
-     * and is otherwise just the client ID.
+     * Returns the name under which a client is recorded as the holder of the messages delivered to it. The name is the
+     * user plus the client ID, or only the client ID if the cluster's feature level does not support user names here.
      */
     String holder(Caller caller) {
         return parts.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
@@ -219,8 +224,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Creates the service and starts its event loop. Call this before the first entry is applied, because the service
-     * listens for new messages.
+     * Creates the service and starts its event loop. Call this before the first Raft log entry is applied, so that the
+     * service is notified of every new message.
      *
      * @param loop an event loop that is not started yet; {@link #close} closes it
      */
@@ -239,10 +244,12 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Advances the time for an application's test, and lets leases expire accordingly. An ordinary clock jump would
-     * instead preserve their remaining duration. Thread-safe.
+     * Moves time forward for an application's test, so that unacknowledged messages become due for redelivery as if
+     * that time had passed. After an ordinary jump of the wall clock, their leases would keep their remaining duration
+     * instead. Thread-safe.
      *
-     * @param moveClock advances the clock; runs on the event loop, so that the clock and the leases change atomically
+     * @param moveClock advances the wall clock; runs on the event loop, so that the clock and the leases change
+     *     atomically
      */
     public CompletableFuture<Void> skipTime(Duration time, Runnable moveClock) {
         return CompletableFuture.runAsync(
@@ -253,7 +260,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 loop::execute);
     }
 
-    /** Sets the lookup of a topic's queues in other broker groups. */
+    /**
+     * Sets the function that returns, for a topic name, the queues that other broker groups of the cluster host for
+     * that topic.
+     */
     public void setRemotePlacements(Function<String, List<TopicQueues>> places) {
         elsewhere = places;
     }
@@ -263,14 +273,17 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Sets the test for whether remoting consumers of a group read a topic. While they do, receive requests return
-     * nothing.
+     * Sets the predicate that tells whether members of a consumer group are reading a topic through RocketMQ's remoting
+     * protocol. While they are, that group's receive requests for the topic return no messages.
      */
     public void yieldToRemoting(BiPredicate<String, String> others) {
         readElsewhere = others;
     }
 
-    /** Sets the listener for the pulls and commits of remoting consumers. */
+    /**
+     * Sets the coordinator that is consulted on each pull and offset commit of a consumer that uses RocketMQ's remoting
+     * protocol.
+     */
     public void track(RemotingPullCoordinator consumers) {
         remoting = consumers;
     }
@@ -284,9 +297,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Stores the group's start offsets in these topics now, if the group starts at the latest message and has no
-     * offsets yet. A simple consumer polls one broker group after another. Without this, it would miss messages that
-     * arrive before it first polls this broker group. Thread-safe.
+     * Stores a consumer group's start offsets in these topics now, if the group is configured to start at the latest
+     * message and has no offsets yet. A RocketMQ SimpleConsumer polls the cluster's broker groups one at a time.
+     * Without this call, it would miss the messages that arrive here before its first poll of this broker group.
+     * Thread-safe.
      */
     public void fixStartOffsets(String group, Set<String> topics) {
         if (!policies.startsAtLatest(group)) {
@@ -304,13 +318,17 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Records that a pull or remoting consumer of the group subscribes to the topic, which may not exist. Thread-safe.
+     * Records that a consumer that reads by offset has subscribed to the topic. If the topic does not exist yet, the
+     * consumer group will later start at its first message. Thread-safe.
      */
     public void subscribed(String group, String topic) {
         starts.subscribed(group, topic);
     }
 
-    /** Returns the last read offsets of the pull and remoting consumers that this replica serves. */
+    /**
+     * Returns the component that remembers each consumer's last read offset, in order to detect offsets that belong to
+     * a deleted and recreated topic.
+     */
     public RecreatedTopicOffsetGuard positions() {
         return positions;
     }
@@ -344,8 +362,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Runs the action on a worker after a quorum has confirmed the leadership. Concurrent requests share one
-     * confirmation. Thread-safe.
+     * Runs the action on a worker thread after a quorum has confirmed that this replica is still the leader. Concurrent
+     * requests share one confirmation. Thread-safe.
      */
     void afterQuorumRound(PendingRequest completion, Runnable action) {
         onLeaderLoop(completion, () -> {
@@ -359,7 +377,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         });
     }
 
-    /** Runs the action once all proposed changes are committed, or fails the request if they are not. */
+    /**
+     * Runs the action once all changes to consumer progress that have been proposed so far are committed in the Raft
+     * log. Fails the request if they cannot be committed.
+     */
     void whenCommitted(PendingRequest completion, Runnable action) {
         proposer.onCommit(outcome -> {
             if (outcome.isDone()) {
@@ -384,7 +405,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return new OffsetService(this);
     }
 
-    /** Returns the service that reserves the consumed messages that an atomic send will acknowledge. */
+    /**
+     * Returns the service that keeps consumed messages from being redelivered while an atomic send (a combined publish
+     * and acknowledge) is acknowledging them.
+     */
     public AtomicAckClaimer inputs() {
         AtomicSendLeaseExtender claims = new AtomicSendLeaseExtender(this);
         return (inputs, context, answer) -> {
@@ -395,15 +419,21 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     /** How an operator changes the offset of a consumer group. */
     public enum ResetMode {
-        /** Discards the group's leases and acknowledgements in the queue. */
+        /**
+         * Moves the consumer group to the new offset, and forgets which messages of the queue are in flight or
+         * individually acknowledged.
+         */
         SEEK,
-        /** Keeps the leases and acknowledgements after the new offset. */
+        /**
+         * Skips the messages before the new offset. Later messages that are in flight or already acknowledged keep that
+         * state.
+         */
         SKIP
     }
 
     /**
-     * Deletes a consumer group and its offsets, after all its pending changes are committed. Rejected while a consumer
-     * of the group is long polling. Thread-safe.
+     * Deletes a consumer group and its offsets, after the group's outstanding progress updates are committed. The
+     * deletion is rejected while a consumer of the group is long polling. Thread-safe.
      */
     public void deleteGroup(String group, Consumer<Outcome<?>> answer) {
         deleteGroup(group, 0, answer);
@@ -416,8 +446,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Restores a deleted consumer group under the name. Rejected in the same cases as {@link #deleteGroup}. A
-     * successful outcome carries an {@link UndoWindow.Result}. Thread-safe.
+     * Restores a deleted consumer group under the given name. Like {@link #deleteGroup}, this is rejected while a
+     * consumer is long polling in a group of that name. A successful outcome carries an {@link UndoWindow.Result}.
+     * Thread-safe.
      */
     public void undeleteGroup(int groupId, String name, UndoWindow.Action step, Consumer<Outcome<?>> answer) {
         long now = parts.clock().millis();
@@ -429,9 +460,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Deletes or replaces the consumer group with this name.
+     * Discards the in-memory state of the consumer group, and proposes a log command that deletes the group or replaces
+     * it with a restored one.
      *
-     * @param command builds the log command from a new receipt handle nonce
+     * @param command builds the log command. Its argument is a new value of the counter that is embedded in receipt
+     *     handles.
      */
     private void replaceGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> answer) {
         asLeader(answer, () -> {
@@ -460,8 +493,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Deletes a consumer group's offsets in a topic, after all its pending changes are committed. Rejected while a
-     * consumer of the group is long polling the topic. Thread-safe.
+     * Deletes a consumer group's offsets in a topic, after the group's outstanding progress updates are committed. The
+     * deletion is rejected while a consumer of the group is long polling the topic. Thread-safe.
      */
     public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> answer) {
         GroupTopicKey key = new GroupTopicKey(group, topicId);
@@ -495,9 +528,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Sets a consumer group's offsets, after all its pending changes are committed. Delivery from the topic is
-     * suspended in the meantime. After {@link Outcome.Later}, the change still takes effect unless the leader changes.
-     * Thread-safe.
+     * Resets a consumer group's offsets in a topic, after the group's outstanding progress updates are committed.
+     * Delivery from the topic to the group is suspended in the meantime. If the outcome is {@code Busy}, the reset is
+     * retried and still takes effect unless the leader changes. Thread-safe.
      *
      * @param offsets the new offsets by queue ID
      */
@@ -512,13 +545,14 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             proposer.onCommit(outcome -> {
                 if (!outcome.isDone()) {
                     term.resume(key);
-                    // The seek was never proposed, so do not report the busy outcome, which would suggest that it can
-                    // still take effect.
+                    // The offset reset was never proposed. Do not report Busy, because to the caller that would mean
+                    // that the reset is still being retried.
                     answer.accept(outcome.isBusy() ? new Outcome.Unknown<>() : outcome);
                 } else if (term.isSuspended(key)) {
                     proposeSeek(key, move, offsets, answer);
                 } else {
-                    // The leader's term has ended in the meantime, even if it was elected again.
+                    // This replica lost its leadership during the wait. It may have been re-elected since, but the
+                    // offset reset must start over.
                     answer.accept(ProgressReplicator.NOT_LEADER);
                 }
             });
@@ -528,8 +562,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private void proposeSeek(
             GroupTopicKey key, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         long handlesFrom = term.nextNonce();
-        // In-flight messages keep their leases across a seek only from this feature level on, because older broker
-        // versions would treat such stale leases as valid.
+        // In a FIFO topic, messages that consumers are processing keep their leases across an offset reset, to preserve
+        // ordering. This requires a minimum feature level, because older brokers would mistake these leftover leases
+        // for valid ones.
         boolean inOrder = policies.filtersAreKept()
                 && parts.topics().topic(key.topicId()).filter(TopicView::isFifo).isPresent();
         Map<Integer, QueueProgress> before = parts.applied().copyOf(key.group(), key.topicId());
@@ -578,10 +613,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Dead-letters the delivered but unacknowledged messages that retention is about to delete. Runs the action when
-     * that is done or has timed out. Thread-safe.
+     * Moves messages to the dead-letter queue if they were delivered but never acknowledged and retention is about to
+     * delete them. Runs {@code then} when that is done or has timed out. Thread-safe.
      *
-     * @param deleted the affected queues, each with the first offset that is retained
+     * @param deleted the affected queues of each consumer group, each with the first offset that retention keeps
      * @param full tests whether the log has no space for dead-letter messages
      */
     public void expire(Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
@@ -594,24 +629,25 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Lists the group's retained filters with their backlog. A filter is retained for a while after its last consumer
-     * has left, so that its messages are not skipped. Thread-safe.
+     * Lists the consumer group's message filters that no connected consumer uses, each with its backlog. A filter stays
+     * in effect for a while after its last consumer has left, so that the messages that match it are not skipped.
+     * Thread-safe.
      */
     public void absentFilters(String group, Consumer<List<OfflineFilterBacklog>> answer) {
         OfflineFilterBacklogCounter.count(leases, group, answer);
     }
 
     /**
-     * Returns the number of the group's filters in the topic that still apply although no consumer uses them.
-     * Thread-safe.
+     * Returns how many of the consumer group's message filters for the topic are still in effect although no connected
+     * consumer uses them. Thread-safe.
      */
     public int countAbsentFilters(String group, TopicView topic) {
         return OfflineFilterBacklogCounter.filters(leases, group, topic);
     }
 
     /**
-     * Runs the action on a worker once all pending changes are applied, or immediately if this replica is not the
-     * leader.
+     * Runs the action on a worker thread once the outstanding updates of consumer progress have been applied to the
+     * replicated state. Does not wait if this replica is not the leader.
      */
     public void whenApplied(Runnable action) {
         Runnable onWorker = () -> parts.workers().execute(action);
@@ -624,23 +660,26 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                         command,
                         Object.class,
                         outcome -> loop.execute(() -> {
-                            // Discard the in-memory state again, because consumers that arrived during the proposal
-                            // have loaded the old group's offsets.
+                            // Discard the consumer group's in-memory state a second time. A consumer that arrived while
+                            // the command was being replicated may have reloaded the deleted group's offsets.
                             term.groupDeleted(group);
                             answer.accept(outcome);
                         }));
     }
 
-    /** Starts to notify the event loop of new messages. A request must call this before it reads a queue. */
+    /**
+     * Turns on the notifications that wake up waiting consumers when new messages arrive. They are off until first
+     * needed, so every request handler must call this before it reads a queue.
+     */
     void watchQueues() {
         consumed = true;
     }
 
-    /** Notifies waiting consumers that a queue has new messages. Called on the applier thread. */
+    /** Notifies waiting consumers that a queue has new messages. Called on the thread that applies Raft log entries. */
     void advanced(int topicId, int queueId, long maxOffset) {
         if (!consumed) {
-            // Followers usually return here. Waking the event loop for each batch would cost them more than applying
-            // the batch.
+            // No consumer has asked this replica for messages, as is usual on a follower. Skip the notification,
+            // because waking the event loop would cost more than applying the message batch did.
             return;
         }
         loop.execute(() -> {
@@ -659,13 +698,16 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return parts.clock().millis();
     }
 
-    /** Returns the operator's pause of the consumer group; empty if the group is not paused. Thread-safe. */
+    /**
+     * Returns the details of the pause if an operator has paused the consumer group, and otherwise empty. Thread-safe.
+     */
     Optional<Pause> pause(String group) {
         return policies.pause(group, nowMillis());
     }
 
     /**
-     * Rejects the request if too many changes await replication, and returns whether it did. Runs on the event loop.
+     * Rejects the request if too many updates of consumer progress are waiting to be replicated, and returns whether it
+     * was rejected. Runs on the event loop.
      */
     boolean rejectIfOverloaded(PendingRequest completion) {
         if (!proposer.overloaded()) {
@@ -685,8 +727,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Returns the group's backoff status in the topic. A group backs off while its consumers fail on every message.
-     * Empty if it is not backing off, or if this replica is not the leader. Thread-safe.
+     * Returns the backoff status of a consumer group in a topic. The broker backs off (slows down delivery) while the
+     * group's consumers fail on every message. Returns empty if there is no backoff, or if this replica is not the
+     * leader. Thread-safe.
      */
     public Optional<FailingConsumerBackoff.BackoffStatus> backoff(String group, int topicId) {
         return term.backoff(new GroupTopicKey(group, topicId));
@@ -758,8 +801,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Runs periodic maintenance. This includes releasing the leases of clients that left before this replica became the
-     * leader, because this replica was never notified of their departure.
+     * Runs periodic maintenance. Among other things, it makes unacknowledged messages available for redelivery if their
+     * consumer is gone. This catches consumers that left before this replica became the leader, for which it received
+     * no notification.
      */
     private void sweep() {
         Set<String> clients = new TreeSet<>();

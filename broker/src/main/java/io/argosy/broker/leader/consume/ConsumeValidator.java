@@ -10,7 +10,7 @@ import io.argosy.broker.state.topic.TopicView;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Validates the requests of consumers. Each check throws a {@link BrokerError}. */
+/** Validates the fields of consumer requests. A failed check throws a {@link BrokerError}. */
 final class ConsumeValidator {
 
     static final long RECEIVE_INVISIBLE_MILLIS_MIN = 10_000;
@@ -63,8 +63,8 @@ final class ConsumeValidator {
     }
 
     /**
-     * Returns when a long poll ends, which is always before the request's deadline. Time spent waiting earlier is
-     * deducted.
+     * Returns the time at which a long poll must end, which is always before the request's deadline. Time that the
+     * request has already waited, for example at a previous leader, is deducted from {@code waitMax}.
      */
     static long pollUntilNanos(Duration waitMax, CallContext context, long nowNanos) {
         long pollMaxMillis = ReadLimits.WAIT_MAX.toMillis();

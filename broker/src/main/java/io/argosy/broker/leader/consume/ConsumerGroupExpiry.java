@@ -19,11 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires consumer groups that have had no client and no offset change for the expiry period. Once a group has expired,
- * its unread messages no longer prevent a full log from being trimmed.
+ * Expires consumer groups that have had no client and no offset change for a configured period. Once a group has
+ * expired, its unread messages no longer prevent retention from deleting messages when the log is full.
  *
- * <p>An expired group is deleted only if a returning consumer could not notice: the group must have no operator
- * settings, and all messages that it received must be deleted already.
+ * <p>An expired group is also deleted, but only if a returning consumer could not notice. That is the case if an
+ * operator has not configured the group, and retention has already deleted all messages that the group received.
  *
  * <p>Each replica measures inactivity from its own start, so a leader change does not restart the period. Only one
  * thread may call {@link #check}.
@@ -33,7 +33,10 @@ public final class ConsumerGroupExpiry {
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupExpiry.class);
     private static final long CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** A group's change counter, and the time when the group last changed or had a client. */
+    /**
+     * A consumer group's last observed activity: the number of changes to its stored state so far, and the time when it
+     * last changed or had a client.
+     */
     private record LastActivity(long changes, long nanos) {}
 
     private final Duration expiry;
@@ -78,7 +81,10 @@ public final class ConsumerGroupExpiry {
         return expired.contains(group);
     }
 
-    /** Checks all consumer groups, at most once a minute. */
+    /**
+     * Expires the consumer groups that have been inactive for too long. Does nothing if the last such scan was less
+     * than a minute ago.
+     */
     public void check() {
         long now = nanoClock.getAsLong();
         if (!active.getAsBoolean()) {
@@ -89,10 +95,11 @@ public final class ConsumerGroupExpiry {
             return;
         }
         checkedNanos = now;
-        // A new leader learns about the clients of other replicas within the grace period.
+        // A new leader needs some time (ClientRegistry.GRACE) to learn which clients are connected to other replicas.
+        // Until then it expires no consumer group, because an active group could look idle.
         boolean knowsClients = now - notActiveNanos >= ClientRegistry.GRACE.toNanos();
-        // The internal redrive groups never expire, because their offsets record which dead-letter messages were
-        // already redriven.
+        // Exclude the internal consumer groups that track redrives (re-publishing of dead-letter messages). They must
+        // never expire, because their offsets record which messages were already redriven.
         List<String> names = groups.groups().stream()
                 .filter(name -> !name.startsWith(ResourceNames.REDRIVE_PREFIX))
                 .toList();
@@ -119,7 +126,8 @@ public final class ConsumerGroupExpiry {
         }
         if (!groups.settings(group).hasEffect(clock.millis()) && !groups.consumedRetained(group)) {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
-            // Restart the inactivity period, in case a consumer arrives now and prevents the deletion.
+            // Restart the group's inactivity period, because the deletion below is rejected if a consumer arrives just
+            // now.
             used.remove(group);
             deletion.accept(group);
         }

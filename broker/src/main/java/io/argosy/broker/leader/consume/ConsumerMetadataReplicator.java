@@ -16,14 +16,17 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Replicates the facts about pull and remoting consumers that the next leader needs ({@link ConsumerMetadataTable}). A change
- * is visible on this leader immediately, and is replicated in the background with one proposal in flight. If the
- * feature level does not support these records, changes stay in memory until the term ends. Thread-safe: network
- * threads and workers hold the lock for one lookup.
+ * Replicates small key-value records about consumers that read by offset, so that the next leader knows them
+ * ({@link ConsumerMetadataTable}). A change is visible on this leader immediately, and is replicated in the background,
+ * one Raft proposal at a time. If the cluster's feature level does not support these records, changes stay in memory
+ * until the Raft term ends. Thread-safe; the lock is held only briefly, because network threads take it.
  */
 public final class ConsumerMetadataReplicator {
 
-    /** Maximum number of pending changes. The consumer's next request repeats a change that was dropped. */
+    /**
+     * The maximum number of metadata changes that may wait for replication. Dropping one is harmless, because the
+     * consumer's next request makes the same change again.
+     */
     private static final int PENDING_MAX = 10_000;
 
     private final ConsumerMetadataTable records;
@@ -33,7 +36,10 @@ public final class ConsumerMetadataReplicator {
     private final Executor workers;
     private final InstantSource clock;
 
-    /** The changes made in {@link #pendingTerm} that are not applied yet, oldest first. */
+    /**
+     * The metadata changes that were made in Raft term {@link #pendingTerm} and are not yet in the replicated state,
+     * oldest first.
+     */
     private final Map<UUID, UpdateConsumerMetadata.Change> pending = new LinkedHashMap<>();
 
     private long pendingTerm;
@@ -54,7 +60,10 @@ public final class ConsumerMetadataReplicator {
         this.clock = clock;
     }
 
-    /** Returns whether the next leader will know the records. */
+    /**
+     * Returns whether the cluster's feature level allows consumer metadata to be replicated. If not, it is lost at the
+     * next leader change.
+     */
     boolean isReplicated() {
         return featureOn.getAsBoolean();
     }
@@ -71,14 +80,14 @@ public final class ConsumerMetadataReplicator {
         return change != null ? change.value() : records.get(digest);
     }
 
-    /** Deletes a record of any user. Has no effect on a follower. */
+    /** Deletes the metadata record with this key, whichever user stored it. Has no effect on a follower. */
     public void remove(UUID digest) {
         put("", digest, 0);
     }
 
     /**
-     * Sets a record. It counts against this user when the table is full and must evict records. Has no effect on a
-     * follower.
+     * Sets the value of a metadata record. The record is attributed to {@code user}, which matters when the replicated
+     * table is full and must choose whose records to evict. Has no effect on a follower.
      */
     public void put(String user, UUID digest, long value) {
         synchronized (this) {
@@ -99,7 +108,10 @@ public final class ConsumerMetadataReplicator {
         return pending.isEmpty();
     }
 
-    /** Proposes the pending changes. Call it regularly, to retry after the log has rejected a proposal. */
+    /**
+     * Proposes the metadata changes that are not replicated yet to the Raft log. Call this method periodically, so that
+     * a proposal that the log has rejected is retried.
+     */
     public void flush() {
         List<UpdateConsumerMetadata.Change> changes;
         synchronized (this) {
@@ -124,8 +136,8 @@ public final class ConsumerMetadataReplicator {
     }
 
     /**
-     * Frees space by dropping the older half of the pending changes of the user who has the most. Dropping many at a
-     * time amortizes the cost of finding that user.
+     * Shrinks the queue of unreplicated changes: finds the user with the most queued changes, and drops the older half
+     * of them. Dropping many at a time amortizes the cost of finding that user.
      */
     private void dropOldChangesOfBusiestUser() {
         List<UpdateConsumerMetadata.Change> changes = Collections.max(

@@ -10,14 +10,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Loads the messages of a {@link LeasedBatch} from the log, as many as fit in one response. Used by one thread at a time.
+ * Loads from the log the messages that were selected for one receive request (a {@link LeasedBatch}), as many as fit in
+ * one response. Used by one thread at a time.
  */
 final class LeasedMessageLoader {
 
     /**
-     * The size above which a message is sent in a response of its own. The Node.js client, and the Go client up to
-     * 5.1.2, accept at most 4 MiB and discard the whole response if one message is larger. The server adds less than 1
-     * KiB to a message.
+     * The size above which a message is sent in a response of its own. RocketMQ's Node.js client, and its Go client up
+     * to 5.1.2, discard the whole response if one message exceeds 4 MiB, so such a message must not take others with
+     * it. The 1 KiB margin covers the metadata that the broker adds to a message.
      */
     private static final int SHARED_BYTES_MAX = (4 << 20) - 1024;
 
@@ -38,8 +39,8 @@ final class LeasedMessageLoader {
     }
 
     /**
-     * Returns the messages that were loaded for one leased offset range (slice) of the batch, starting at the range's
-     * first offset.
+     * Returns the messages that were loaded for one of the offset ranges selected for delivery. {@code slice} is the
+     * index of the range in the {@link LeasedBatch}.
      */
     List<StoredMessage> messages(int slice) {
         return slice < loaded.size() ? loaded.get(slice) : List.of();
@@ -50,12 +51,15 @@ final class LeasedMessageLoader {
         return loaded.stream().flatMap(List::stream);
     }
 
-    /** Returns whether there was no memory even for the first message. */
+    /** Returns whether loading stopped because response memory could not be reserved even for the first message. */
     boolean foundNoMemory() {
         return foundNoMemory;
     }
 
-    /** Loads the messages one leased offset range at a time, so that loading can stop when the response is full. */
+    /**
+     * Loads the messages that were selected for delivery. Reads one offset range at a time, so that loading can stop
+     * when the response is full.
+     */
     CompletableFuture<LeasedMessageLoader> load() {
         int next = loaded.size();
         if (next == batch.slices().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
@@ -91,7 +95,10 @@ final class LeasedMessageLoader {
         return message.bytes().remaining() > SHARED_BYTES_MAX;
     }
 
-    /** Returns the longest prefix of the messages that can share a response. */
+    /**
+     * Returns the messages before the first oversized one, because an oversized message must be sent in a response of
+     * its own. If the response is still empty and the list starts with an oversized message, returns only that message.
+     */
     private static List<StoredMessage> together(List<StoredMessage> messages, boolean first) {
         for (int i = 0; i < messages.size(); i++) {
             if (isOversized(messages.get(i))) {

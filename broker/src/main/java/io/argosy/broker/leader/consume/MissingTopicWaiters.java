@@ -17,17 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds receive requests for topics that do not exist yet. If topics are created by their first message, consumers
- * often start before that, and they then wait for the topic as they would for a message. Runs on the event loop, except
- * for {@link #mayAppear}.
+ * Keeps receive requests waiting while their topic does not exist yet. When topics are auto-created by their first
+ * message, consumers often start earlier; they then long-poll for the topic as they would for a message. Runs on the
+ * event loop, except for {@link #mayAppear}.
  */
 final class MissingTopicWaiters {
 
     private static final Logger log = LoggerFactory.getLogger(MissingTopicWaiters.class);
 
     /**
-     * The maximum number of missing topics that are logged, once each. They are logged because nothing else would
-     * reveal a mistyped topic name.
+     * The maximum number of distinct nonexistent topics for which a waiting consumer is logged. Each topic is logged
+     * once, because nothing else would reveal a mistyped topic name.
      */
     private static final int NAMED_MAX = 1000;
 
@@ -59,7 +59,10 @@ final class MissingTopicWaiters {
         });
     }
 
-    /** Returns whether the first message, or the first dead-letter message, would create the topic. Thread-safe. */
+    /**
+     * Returns whether the topic would be created automatically when a message is first written to it. This is always
+     * true for a dead-letter topic. Thread-safe.
+     */
     boolean mayAppear(String topic) {
         return ResourceNames.isDlqTopic(topic)
                 || (service.config().autoCreateTopics() && ResourceNames.creatable(topic));

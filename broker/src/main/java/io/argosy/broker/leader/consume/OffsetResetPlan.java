@@ -13,40 +13,46 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Translates an operator's offset reset (seek or skip) in one queue into the changes to replicate.
+ * Translates an operator's offset reset (seek or skip) in one queue into the changes of consumer progress to replicate.
  *
- * <p>In an ordered topic, consumers may be processing messages during the reset. The leases of those messages are kept
- * and marked stale, so that they still block their message groups, even after a leader change. All other messages
- * before the new offset become acknowledged:
+ * <p>In a FIFO topic, consumers may be processing messages during the reset. Those messages keep their leases, which
+ * are marked stale. A stale lease still blocks other messages with the same message group (ordering key), even after a
+ * leader change. All other messages before the new offset become acknowledged. In the diagram, "base" is the lowest
+ * unacknowledged offset:
  * <pre>
  *                                                         new offset
  * acknowledged  [stale]  acknowledged  [stale]  acknowledged | untouched  [stale]  untouched
  *               base
  * </pre>
  *
- * @param handlesFrom the lowest nonce of a receipt handle that is valid after a seek
+ * @param handlesFrom the lowest receipt handle nonce (a counter value) that is valid after a seek; older handles are
+ *     rejected
  */
 record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
 
     /**
-     * The maximum number of skipped in-flight messages that keep their leases across an offset reset. Their leases must
-     * fit in one log entry with the reset.
+     * When an offset reset skips messages that consumers are still processing, at most this many of them keep their
+     * leases. The limit exists because these leases must fit in the same log entry as the reset.
      */
     static final int SKIPPED_MAX = 8192;
 
     /**
-     * How far before the new offset an in-flight message may be and still keep its lease across an offset reset. The
-     * limit exists because each offset in between takes one bit in the store.
+     * When an offset reset skips a message that a consumer is still processing, the message keeps its lease only if it
+     * is at most this many offsets before the new offset. The limit exists because the state store needs one bit for
+     * each offset in between.
      */
     static final long SPAN_MAX = 1 << 26;
 
-    /** Returns the change for an unordered topic, or for a queue without in-flight messages. */
+    /**
+     * Returns the offset reset as a single change of consumer progress. This suffices if the topic is not FIFO, or if
+     * no message of the queue is being processed.
+     */
     ProgressChange change() {
         return changeTo(offset);
     }
 
     /**
-     * Returns the changes that reset a queue in which the group has no offset yet.
+     * Returns the progress changes that reset the offset of a queue in which the consumer group has no offset yet.
      *
      * @param pulled whether the group reads other queues of the topic by offset. If so, the first change is an offset
      *     commit, so that this queue's lag is also computed from committed offsets.
@@ -60,7 +66,10 @@ record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
         return move == SEEK ? new ProgressChange.OffsetReset(base, handlesFrom) : new ProgressChange.Skipped(base);
     }
 
-    /** Returns the changes for a queue of an ordered topic. */
+    /**
+     * Returns the progress changes that reset the offset in a queue of a FIFO topic. Messages that consumers are still
+     * processing keep their leases, so that ordering is preserved.
+     */
     List<ProgressChange> changes(QueueProgress progress, long nowMillis) {
         NavigableMap<Long, Lease> inWork = new TreeMap<>(progress.leases());
         inWork.values().removeIf(lease -> !lease.isInFlight(nowMillis));

@@ -19,7 +19,10 @@ import io.argosy.wire.name.ResourceNames;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Implements {@link ConsumerOffsetApi}. A request is validated on the calling thread; commits are ordered on the event loop. */
+/**
+ * Implements {@link ConsumerOffsetApi}. A request is validated on the calling thread. Offset commits then run on a
+ * single event loop thread, which determines their order.
+ */
 record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
 
     @Override
@@ -42,8 +45,8 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
     }
 
     /**
-     * Handles a commit whose offset belongs to a deleted topic of the same name. Offset 0 is committed instead, unless
-     * the group already has an offset in the new topic.
+     * Handles an offset commit that was meant for a deleted topic and has reached a new topic of the same name. Commits
+     * offset 0 instead, unless the consumer group already has an offset in the new topic.
      */
     private void startInNewTopic(GroupQueueKey queue, Completion<EmptyResult> completion) {
         if (consuming.parts().applied().copyOf(queue).isPresent()) {
@@ -54,8 +57,9 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
     }
 
     /**
-     * Returns the progress change for a remoting consumer's offset commit. The change also moves the position of the
-     * group's lease-based consumers.
+     * Returns the change of consumer progress for an offset commit by a RocketMQ remoting consumer. If the consumer
+     * group has also consumed the queue with per-message acknowledgements, the change moves that position to the
+     * committed offset too.
      */
     private ProgressChange movedTo(GroupQueueKey queue, long offset) {
         Optional<QueueProgress> opened =
@@ -76,7 +80,8 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
         GroupTopicKey key = new GroupTopicKey(queue.group(), queue.topicId());
         if (!(change instanceof ProgressChange.PullCommitted)
                 && consuming.term().isLoaded(key)) {
-            // Consumers that use leases continue at the new offset.
+            // Reload the group's in-memory delivery state, so that its consumers that acknowledge individual messages
+            // also continue at the committed offset.
             consuming.term().reopen(key);
         }
         consuming.whenCommitted(completion, () -> completion.complete(EmptyResult.DONE));
@@ -119,8 +124,8 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
         String name = query.queue().topic();
         Optional<TopicView> found = consuming.parts().uses().find(context, Use.SETTLE, name);
         if (found.isEmpty() && ResourceNames.isDlqTopic(name)) {
-            // Report offset 0 instead of an error, because routes list a dead-letter queue before its first message has
-            // created it.
+            // Report offset 0 instead of an error. Clients see a dead-letter topic in the routing metadata even before
+            // its first message has created it.
             consuming.afterQuorumRound(completion, () -> completion.complete(0L));
             return;
         }

@@ -33,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@link PullByOffsetApi}. A pull reads only applied messages and changes nothing, so it needs a quorum to
- * confirm the leadership only if its offset is beyond the end of the queue. Pulls wait on the event loop and load
- * messages on the worker threads.
+ * Implements {@link PullByOffsetApi}. A pull reads only committed messages and changes nothing, so it normally needs no
+ * quorum check of the leadership. The exception is a pull whose offset is beyond the end of the queue. Long-polling
+ * pulls wait on the event loop, and worker threads load the messages.
  */
 final class PullService implements PullByOffsetApi {
 
@@ -108,14 +108,18 @@ final class PullService implements PullByOffsetApi {
         private final boolean remoting;
 
         /**
-         * The client's tracked read position. Empty for tools and for lookups of one message, which have no position
-         * and ignore a pause of the group.
+         * The client's last read position in the queue, which is tracked to detect offsets from a deleted topic of the
+         * same name. Empty for admin tools and one-off message lookups; these reads also work while the consumer group
+         * is paused.
          */
         private final Optional<RecreatedTopicOffsetGuard.ClientPosition> reader;
 
         private final long requested;
 
-        /** The next offset to read; the filter has rejected the messages before it. Written by one thread at a time. */
+        /**
+         * The next offset to read. It starts at the requested offset, and advances past messages that do not match the
+         * consumer's filter. Written by one thread at a time.
+         */
         private volatile long from;
 
         private final int messagesMax;
@@ -150,7 +154,10 @@ final class PullService implements PullByOffsetApi {
             this.memory = consuming.responseMemory(context);
         }
 
-        /** Resumes the pull after a wait, if the caller still has the permission. */
+        /**
+         * Continues a long-polling pull after new messages have arrived. Fails the pull instead if the caller's
+         * permission was revoked while it waited.
+         */
         void resume() {
             Optional<BrokerError> lost = consuming.parts().uses().revokedPermission(context, topic.name(), group);
             if (lost.isPresent()) {
@@ -186,8 +193,8 @@ final class PullService implements PullByOffsetApi {
             }
             reader.ifPresent(own -> own.read(requested, from));
             if (from > max && !confirmed) {
-                // Confirm the leadership first. A deposed leader may not know the true end of the queue, and would
-                // wrongly make the client rewind.
+                // The requested offset is past the end of the queue. Confirm the leadership before reporting that,
+                // because a deposed leader may lack the newest messages and would wrongly make the client rewind.
                 consuming.afterQuorumRound(completion, () -> {
                     confirmed = true;
                     load();
@@ -222,8 +229,9 @@ final class PullService implements PullByOffsetApi {
         }
 
         /**
-         * Responds for a paused group. A remoting consumer gets an error, which it logs before it retries. A pull
-         * consumer would throw an error to the application, so it gets an empty response.
+         * Responds to a pull while an operator has paused the consumer group. A RocketMQ remoting consumer gets an
+         * error, which it logs before it retries. Other pull consumers get an empty response, because they would throw
+         * an error to the application.
          */
         private void paused(Pause pause) {
             if (remoting) {
@@ -261,7 +269,9 @@ final class PullService implements PullByOffsetApi {
                             .filter(message -> message.isFor(group) && !isRetryOfOthers(message))
                             .toList();
             if (messages.isEmpty()) {
-                // The messages were filtered out, redriven to another group, or trimmed since the lookup.
+                // Nothing in the scanned range can be returned, so move past it. Its messages did not match the filter,
+                // were re-published from a dead-letter queue for another consumer group only, or were just deleted by
+                // retention.
                 from = Math.max(from, sight.end());
                 if (consuming.loop().nanoTime() - pollUntilNanos >= 0) {
                     memory.release();

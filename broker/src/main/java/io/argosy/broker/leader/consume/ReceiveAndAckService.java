@@ -28,12 +28,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Implements {@link ReceiveAndAckApi}. A request is validated on the calling thread and executed on the event loop. It
- * completes when its change is committed. {@link ReceiveOperation} handles a receive request.
+ * Implements {@link ReceiveAndAckApi}. A request is validated on the calling thread and executed on the event loop. An
+ * acknowledgement or lease change completes once it is committed in the Raft log. Receive requests are delegated to
+ * {@link ReceiveOperation}.
  */
 record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absentTopics) implements ReceiveAndAckApi {
 
-    /** How long a message stays leased while it is moved to the dead-letter queue. */
+    /** How long a message stays hidden from consumers while it is being moved to the dead-letter queue. */
     private static final long FORWARD_MILLIS = 60_000;
 
     private static final String LOG_BUSY = "the log accepts no entries now";
@@ -121,9 +122,9 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
     }
 
     /**
-     * Completes an acknowledgement or a renewal. If a receipt handle was invalid, the leadership is confirmed first. A
-     * deposed leader may consider a handle invalid because of a change that is never replicated, and the consumer would
-     * then wrongly drop the message.
+     * Responds to an acknowledgement or a lease renewal once it is committed. If the response reports a receipt handle
+     * as invalid, a quorum must first confirm the leadership. A deposed leader could be wrong about the handle, and the
+     * consumer would then drop the message by mistake.
      */
     private void complete(BitSet invalid, Completion<BitSet> completion) {
         Runnable respond = () -> completion.complete(invalid);
@@ -148,7 +149,10 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
         complete(invalid, completion);
     }
 
-    /** Returns whether the message is acknowledged. */
+    /**
+     * Acknowledges the message that the receipt handle refers to. Returns true on success or if the message was already
+     * acknowledged, and false if the handle is invalid.
+     */
     private boolean ack(ReceiptHandle handle, ActiveSubscription room) {
         long now = consuming.nowMillis();
         return switch (room.subscription.held.use(handle, now)) {
@@ -184,9 +188,10 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
     }
 
     /**
-     * Rejects an invalid receipt handle once the pending changes are committed. The client drops the message on this
-     * error, so the handle must be invalid under any future leader too. It may be invalid only because of an
-     * uncommitted change by an earlier try of this request.
+     * Fails the request because its receipt handle is invalid. The client drops the message on this error, so any
+     * future leader must also consider the handle invalid. An earlier try of this request may have invalidated the
+     * handle by a change that is still uncommitted. The error is therefore sent only after all outstanding changes are
+     * committed and the leadership is confirmed.
      */
     private void rejectHandle(PendingRequest completion) {
         Runnable reject =
@@ -195,8 +200,8 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
     }
 
     /**
-     * Responds once the pending changes are committed. The request must be idempotent, because it is retried at the
-     * next leader if the outcome is unknown.
+     * Runs {@code answer} once the outstanding changes to consumer progress are committed in the Raft log. Use this
+     * only for idempotent requests, because the request is retried at the next leader if the outcome is unknown.
      */
     private void onceStored(Runnable answer, PendingRequest completion) {
         consuming.proposer().onCommit(outcome -> {
@@ -211,7 +216,8 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
     }
 
     /**
-     * Responds once a quorum has confirmed the leadership, because a newer leader may have issued the receipt handle.
+     * Runs {@code answer} once a quorum has confirmed that this replica is still the leader. This is required before
+     * treating a receipt handle as invalid, because a newer leader may have issued it.
      */
     private void onceConfirmed(Runnable answer, PendingRequest completion) {
         CompletableFuture<Void> unused = consuming.term().confirmation().whenComplete((done, failure) -> {
@@ -224,8 +230,9 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
     }
 
     /**
-     * Applies a visibility change. From a push consumer, it is a negative acknowledgement. From a simple consumer, it
-     * only moves the end of the lease.
+     * Changes when a delivered message becomes available for redelivery, and returns its new receipt handle. For a push
+     * consumer, this is a negative acknowledgement, and the consumer group's retry delay applies. For a RocketMQ
+     * SimpleConsumer, it only changes how long the message stays hidden.
      */
     private ReceiptHandle changed(
             ReceiptHandle handle,
@@ -239,8 +246,9 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
         long invisibleMillis = askedMillis;
         if (handle.autoRenew()) {
             room.subscription.held.nacked(handle);
-            // The retry delay is skipped after the last attempt. It is also skipped while the group backs off, because
-            // the backoff already limits the delivery rate.
+            // Use no retry delay after the last delivery attempt, because the message goes to the dead-letter queue
+            // next. Use none either while delivery to the whole consumer group is throttled because of repeated
+            // failures.
             invisibleMillis = room.backoff.isActive() || room.subscription.held.isLast(handle)
                     ? 0
                     : consuming
@@ -270,7 +278,8 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
                 onceConfirmed(() -> completion.complete(EmptyResult.DONE), completion);
                 return;
             }
-            // The handle stays valid, so the client can retry at the next leader.
+            // Hide the message during the move without replacing its receipt handle, so that the client can retry with
+            // the same handle after a leader change.
             Lease lease = room.subscription.held.keep(handle, consuming.holder(context), now + FORWARD_MILLIS);
             GroupQueueKey queue = new GroupQueueKey(target.group, target.topic.topicId(), handle.queueId());
             Consumer<String> done = problem -> {
@@ -293,8 +302,9 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
         } else if (outcome instanceof Outcome.NotLeader) {
             completion.notLeader();
         } else {
-            // Fail the request instead of retrying it at the next leader. That leader might find the receipt handle
-            // already replaced by a new one, which no client has received.
+            // The change may or may not be committed, so fail the request instead of retrying it at the next leader. If
+            // it was committed, the client's receipt handle has been replaced by one that the client never received,
+            // and a retry would be rejected as invalid.
             completion.reject(
                     ErrorCode.HA_NOT_AVAILABLE, outcome.isBusy() ? LOG_BUSY : "leadership changed, outcome unknown");
         }

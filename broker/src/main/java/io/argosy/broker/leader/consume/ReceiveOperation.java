@@ -43,12 +43,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One receive request, from its arrival to its completion. Runs on the event loop; workers load the messages and
- * complete the request.
+ * One receive request of a consumer, from its arrival to its response. The request leases messages, which hides them
+ * from the rest of the consumer group. It runs on the event loop; worker threads load the messages and send the
+ * response.
  *
- * <p>Messages are returned only after a quorum round that began after the request arrived (D21), so a deposed leader
- * delivers nothing. A long poll costs one timer and one queue entry. If there is no memory for the messages, their
- * leases are undone and the request waits for memory.
+ * <p>Messages are returned only after a quorum has confirmed the leadership since the request arrived (design decision
+ * D21), so a deposed leader delivers nothing. A waiting long poll costs one timer and one entry in a wait list. If
+ * there is no memory for the response, the leases are undone and the request waits for memory.
  */
 final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
@@ -57,8 +58,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The shorter long-poll limit that applies while a broker group is being drained. One broker group is then often
-     * empty while another has a backlog, so consumers should move on quickly.
+     * The maximum long-poll time of a RocketMQ SimpleConsumer while a broker group is being emptied for removal from
+     * the cluster. One broker group then often has no messages while another has a backlog, so the consumer should
+     * quickly move on to the next.
      */
     private static final long DRAINING_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -67,9 +69,15 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private final TopicView topic;
     private final int messagesMax;
     private final boolean autoRenew;
-    /** Whether the push consumer has announced that it renews its leases. */
+    /**
+     * Whether the push consumer has announced that it periodically extends the leases of the messages that it is still
+     * processing.
+     */
     private final boolean renews;
-    /** The invisible duration that a simple consumer requests; 0 for a push consumer. */
+    /**
+     * How long delivered messages stay hidden from other consumers, as requested by a RocketMQ SimpleConsumer; 0 for a
+     * push consumer.
+     */
     private final long invisibleMillis;
 
     private final long attemptKey;
@@ -119,8 +127,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Returns how long a simple consumer may long-poll this broker group. The time is limited because the consumer
-     * polls one broker group after another, and the next one may have messages.
+     * Returns how long a RocketMQ SimpleConsumer may long-poll this broker group. If other broker groups also host the
+     * topic, the time is limited, because the consumer polls them one at a time and the next one may have messages.
      */
     private long turnNanos() {
         List<TopicQueues> others = consuming.elsewhere(topic.name());
@@ -174,7 +182,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }));
     }
 
-    /** Removes the request from the waiters, after a timeout or a cancellation. */
+    /** Removes this receive request from the list of waiting long polls, after it has timed out or was cancelled. */
     private void leave() {
         active.ifPresent(opened -> opened.waiters.remove(this));
         unpark();
@@ -223,8 +231,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         if (handOut.isEmpty()) {
             if (consuming.term().consumers().isInTrial(clientId)) {
-                // The consumer is being tested with a suspected poison message, and gets no other suspect until that
-                // test ends.
+                // The broker is testing whether a suspected poison message crashes this consumer, and gives it no other
+                // suspected message until that test ends. Check again soon.
                 opened.retrySoon();
             }
             if (opened.backoff.isActive()) {
@@ -250,8 +258,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Builds the lease parameters. They are computed at delivery time, because the group's settings can change while
-     * the request waits.
+     * Builds the parameters for leasing messages to this consumer, such as how long they stay hidden from other
+     * consumers. They are computed at delivery time, because the consumer group's settings can change during a long
+     * poll.
      */
     private SubscriptionDispatcher.LeaseRequest claim(long nowMillis) {
         Lease.Kind kind;
@@ -267,8 +276,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             leaseMillis = consuming.policies().ackTimeout(group, topic.isFifo()).toMillis();
         }
         long nonce = consuming.term().nextNonce();
-        // Use the nonce as the key if the request has no attempt ID. The key must not be 0, which would mean that the
-        // consumer is known to have received the message.
+        // This key identifies the receive request in the leases that it creates. For a push consumer that sent no
+        // attempt ID, use the unique nonce instead, because a key of 0 would mean that the consumer is known to have
+        // received the messages.
         long key = attemptKey == 0 && autoRenew ? nonce : attemptKey;
         return new SubscriptionDispatcher.LeaseRequest(
                 messagesMax, clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
@@ -374,13 +384,15 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Delivers after the leases are committed. Otherwise the next leader could give the next message of a message group
-     * to another consumer.
+     * Sends messages of a FIFO topic only after their leases are committed in the Raft log. Otherwise a new leader
+     * would not know that they are in flight, and could deliver the next message with the same ordering key to another
+     * consumer.
      */
     private void deliverOnceStored(LeasedBatch handOut) {
         consuming.proposer().onCommit(outcome -> {
             if (outcome.isDone()) {
-                // The commit proves that this replica was the leader after the request arrived.
+                // No separate quorum check is needed: the successful commit proves that this replica was still the
+                // leader after the request arrived.
                 consuming
                         .parts()
                         .workers()
@@ -412,9 +424,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void respond(LeasedBatch handOut, LeasedMessageLoader loaded) {
         if (!loaded.all().allMatch(message -> message.isFor(group))) {
-            // Some messages were redriven to another group and must be skipped, so send nothing yet. Otherwise the
-            // client could confirm a lease that covers them. If a failover then lost the skip, they would block their
-            // message groups until the lease times out.
+            // Some of the leased messages were re-published from a dead-letter queue for another consumer group only,
+            // and this group must skip them. Undo all the leases and send nothing yet. Otherwise the client could
+            // confirm a lease that also covers the skipped messages. If a failover then lost the skip, they would block
+            // later messages with the same ordering key until that lease times out.
             memory.release();
             consuming.loop().execute(() -> revoke(handOut, Optional.of(loaded), false));
             return;
@@ -454,7 +467,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Undoes the leases of messages that do not reach the client, and continues the request if it has no response yet.
+     * Makes messages available again that were leased for this receive request but not sent to the client. If the
+     * request has not been answered yet, it is then retried or failed.
      */
     private void revoke(LeasedBatch handOut, Optional<LeasedMessageLoader> loading, boolean answered) {
         ActiveSubscription opened = active.orElseThrow();
@@ -490,7 +504,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 }
                 leftOut(opened, slice, offset, slice.first() + slice.count(), undone);
             }
-            // Drop deleted messages only after their leases are undone, so that they are counted as deleted unread.
+            // Retention has deleted some of these messages. Drop them only after their leases were undone above, so
+            // that they are counted as deleted without having been read.
             if (min > slice.first()) {
                 lost = true;
                 opened.subscription.held.dropBelow(queueId, min);
@@ -510,7 +525,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 return;
             }
             if (lost || skipped) {
-                // The messages were trimmed, or redriven to another group; there may be others.
+                // The selected messages were deleted by retention or are meant for another consumer group, so look for
+                // other messages.
                 finished = false;
                 entered(opened);
                 return;
@@ -520,7 +536,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         opened.wake();
     }
 
-    /** Reopens the subscription after a seek or a change of the topic. The leases remain valid across both. */
+    /**
+     * Runs the action on the consumer group's reloaded delivery state, after an offset reset or a topic change has
+     * closed the state that this request was using. The request's message leases are still valid in the reloaded state.
+     */
     private void enterAgain(Runnable action, Runnable notLeader) {
         LeaderSubscriptions term = consuming.term();
         if (consuming.parts().topics().topic(topic.topicId()).isEmpty()) {
@@ -535,8 +554,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Handles leased messages that were not included in the response. Their leases are undone. If another response to
-     * the same request may have carried them, the leases are only shortened.
+     * Makes the messages in an offset range available again because they were leased but not included in the response.
+     * If the response to a retry of the same request may have delivered them, their leases are only shortened instead
+     * of undone.
      */
     private void leftOut(ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
         if (undone) {
@@ -559,7 +579,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         if (cause instanceof RaftNode.NotLeaderException) {
             completion.notLeader();
-            // Undo the leases, in case this replica remains the leader.
+            // The leadership could not be confirmed, but this replica may still be the leader. Make the unsent messages
+            // available to other consumers again.
             consuming.loop().execute(() -> revokeUnsent(handOut));
         } else {
             log.error("cannot deliver group={} topic={}", group, topic.name(), cause);

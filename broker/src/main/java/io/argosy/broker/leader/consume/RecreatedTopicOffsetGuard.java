@@ -6,34 +6,40 @@ import io.argosy.broker.state.topic.TopicView;
 import java.util.Optional;
 
 /**
- * Detects consumers whose offset belongs to a deleted topic of the same name. Requests carry only the topic's name, so
- * this replica remembers in which topic ID each client last read a queue, and at which offsets. For remoting consumers,
- * the topic ID is also replicated, so that the next leader knows it. See docs/adr/0035. Thread-safe.
+ * Detects consumers that still use an offset from a topic that was deleted and then recreated with the same name.
+ * Requests carry only the topic's name, so this replica remembers the topic ID and the offsets of each client's last
+ * read of a queue. For RocketMQ remoting consumers, the topic ID is also replicated, so that the next leader knows it.
+ * See docs/adr/0035. Thread-safe.
  */
 public final class RecreatedTopicOffsetGuard {
 
-    /** Maximum number of tracked positions, which take about 150 bytes each. */
+    /**
+     * The maximum number of read positions that are remembered, one per client and queue. Each takes about 150 bytes.
+     */
     private static final int POSITIONS_MAX = 50_000;
 
     /**
-     * A flag that is added to the replicated topic ID. It means that the client may still commit an offset from a
-     * deleted topic of the same name.
+     * A flag bit in a client's replicated record, whose low 32 bits hold the ID of the topic that the client last read.
+     * The flag means that the client may still commit an offset from a deleted topic of the same name.
      */
     private static final long REDIRECTED = 1L << 32;
 
     /**
-     * Marks a client's last offset in a deleted topic as unknown. That offset is not replicated, so a new leader must
-     * assume any value.
+     * The placeholder for a client's last offset in a deleted topic when that offset is unknown. Offsets are not
+     * replicated by this class, so a new leader must assume that it could have any value.
      */
     private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
 
     /**
-     * A client's last read. The client continues at an offset from {@code requested} to {@code next}, depending on
-     * whether the response reached it.
+     * A client's last read of a queue. The client's next read starts between {@code requested} and {@code next},
+     * depending on whether the response reached it.
      *
-     * @param deletedOffset the client's offset in the deleted topic; 0 once it has passed that offset in the new topic
-     * @param redirected whether the next leader must expect commits of the deleted topic from this client
-     * @param term the Raft term in which a remoting consumer read; it may have continued under another leader since
+     * @param deletedOffset the client's last offset in a deleted topic of the same name; 0 once the client has passed
+     *     that offset in the recreated topic
+     * @param redirected whether the client may still commit offsets from the deleted topic, which the next leader must
+     *     also know
+     * @param term the Raft term of the read, for a RocketMQ remoting consumer. A position from an earlier term may be
+     *     outdated, because the consumer may have read from another leader since.
      */
     private record Position(int topicId, long requested, long next, long deletedOffset, boolean redirected, long term) {
 
@@ -45,21 +51,28 @@ public final class RecreatedTopicOffsetGuard {
     private final PerUserLruCache<Position> positions = new PerUserLruCache<>(POSITIONS_MAX);
     private volatile Optional<ConsumerMetadataReplicator> recorder = Optional.empty();
 
-    /** Sets the recorder that replicates the topic IDs of remoting consumers. */
+    /**
+     * Sets the component that replicates, for each RocketMQ remoting consumer, the ID of the topic that it last read,
+     * so that the next leader knows that ID.
+     */
     public void replicateWith(ConsumerMetadataReplicator consumers) {
         recorder = Optional.of(consumers);
     }
 
     ClientPosition reader(Caller caller, TopicView topic, int queueId, boolean remoting) {
         String user = caller.identity().user();
-        // The hash includes the user, because the replicated records are keyed by this hash alone.
+        // The user is passed twice on purpose: as the owner of the cache entry, and as an input to the key's hash. The
+        // replicated records are keyed by the hash alone, so it must differ between users.
         return new ClientPosition(
                 PerUserLruCache.keyOfUser(user, user, caller.clientId(), topic.name(), Integer.toString(queueId)),
                 topic.topicId(),
                 remoting);
     }
 
-    /** Returns the error text for a request with an offset of the deleted topic. */
+    /**
+     * Returns the error message for a request whose offset belongs to a topic that has since been deleted and
+     * recreated.
+     */
     static String recreated(String topic, long offset, long firstOffset) {
         return "topic " + topic + " was deleted and created again, and offset " + offset
                 + " belongs to the deleted topic; continue at offset " + firstOffset;
@@ -82,16 +95,19 @@ public final class RecreatedTopicOffsetGuard {
             this.term = records.map(ConsumerMetadataReplicator::term).orElse(0L);
         }
 
-        /** Returns whether the client stopped reading a deleted topic of the same name at this offset. */
+        /**
+         * Returns whether the client's last read was in a since-deleted topic of the same name and ended at this
+         * offset. If so, the offset is meaningless in the current topic.
+         */
         boolean isOfDeletedTopic(long offset) {
             return last().filter(last -> last.topicId != topicId && last.contains(offset))
                     .isPresent();
         }
 
         /**
-         * Returns whether a committed offset belongs to a deleted topic of the same name. This can happen even after
-         * the client has started to read the new topic: a lite pull consumer repeats its old commit until it has polled
-         * a new message.
+         * Returns whether an offset that the client commits belongs to a deleted topic of the same name. This can
+         * happen even after the client has started to read the recreated topic, because RocketMQ's LitePullConsumer
+         * repeats its old commit until it has polled a new message.
          */
         boolean isStaleCommit(long offset) {
             return last().filter(last -> last.topicId != topicId
@@ -100,7 +116,10 @@ public final class RecreatedTopicOffsetGuard {
                     .isPresent();
         }
 
-        /** Records a request and the offset at which its response tells the client to continue. */
+        /**
+         * Records a read by this client: the offset that it requested, and the next offset that the response tells it
+         * to read.
+         */
         void read(long requested, long next) {
             long deletedOffset = last().map(known -> known.topicId == topicId ? known.deletedOffset : known.next)
                     .filter(offset -> offset > next)
@@ -112,9 +131,10 @@ public final class RecreatedTopicOffsetGuard {
         }
 
         /**
-         * Records an accepted commit. An offset above 0 shows that the client has moved from the deleted topic to its
-         * replacement. From then on, only its known last offset in the deleted topic is rejected, because a slow
-         * consumer thread can still commit that offset.
+         * Records that an offset commit of this client was accepted. If the topic was deleted and recreated, an offset
+         * above 0 shows that the client has switched to the new topic. Later commits are then rejected only if they
+         * match the offsets that the client is known to have reached in the deleted topic, which a slow consumer thread
+         * can still commit.
          */
         void committed(long offset) {
             last().filter(last -> offset > 0 && last.topicId == topicId && last.redirected)
@@ -130,7 +150,10 @@ public final class RecreatedTopicOffsetGuard {
             records.ifPresent(consumers -> consumers.put(key.user(), key.digest(), value));
         }
 
-        /** Removes the position, because the client discards its offset and restarts at the committed offset. */
+        /**
+         * Forgets the client's last read position. Called when the client discards its local offset and restarts from
+         * the consumer group's committed offset.
+         */
         void forget() {
             positions.remove(key);
             records.ifPresent(consumers -> consumers.remove(key.digest()));
@@ -147,8 +170,8 @@ public final class RecreatedTopicOffsetGuard {
         }
 
         /**
-         * Rebuilds a client's position from its replicated record. The record holds only a topic ID, so the client's
-         * offset in a deleted topic is treated as unknown.
+         * Rebuilds a client's read position from the replicated record that an earlier leader stored. That record has a
+         * topic ID but no offsets, so the client's offset in a deleted topic is treated as unknown.
          */
         private Position ofRecord(long recorded) {
             int recordedId = (int) recorded;

@@ -6,32 +6,39 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.queue.StoredMessage;
 import java.util.OptionalLong;
 
-/** Coordinates the pulls and commits of remoting consumers with the other members of their group. Thread-safe. */
+/**
+ * Coordinates the pulls and offset commits of a consumer that uses RocketMQ's remoting protocol with those of the other
+ * members of its consumer group. Thread-safe.
+ */
 public interface RemotingPullCoordinator {
 
-    /** The implementation for a leader that tracks no members. */
+    /** The default implementation, which coordinates nothing: each consumer's offsets and filter are used unchanged. */
     RemotingPullCoordinator NONE = new RemotingPullCoordinator() {};
 
-    /** Records a consumer's commit, and returns the offset to store for the whole group. */
+    /** Records one consumer's offset commit, and returns the offset to store for its whole consumer group. */
     default long commit(CallContext caller, GroupQueueKey queue, long offset) {
         return offset;
     }
 
-    /** Returns the offset at which the consumer resumes, which applies if it is above the offset stored for the group. */
+    /**
+     * Returns this consumer's own resume offset in the queue, if it has one. The consumer continues at the higher of
+     * this offset and its consumer group's committed offset.
+     */
     default OptionalLong resumeOffset(CallContext caller, GroupQueueKey queue) {
         return OptionalLong.empty();
     }
 
     /**
-     * Returns whether a message in the group's retry topic matches only the subscriptions of other members, so that the
-     * caller must not receive it.
+     * Returns whether the calling consumer must skip a message in its consumer group's retry topic, because the message
+     * matches only the subscriptions of other group members.
      */
     default boolean isRetryOfOthers(CallContext caller, String group, StoredMessage message) {
         return false;
     }
 
     /**
-     * Returns the filter to apply to a pull. It can match more than the consumer's own filter.
+     * Returns the message filter that the broker applies to a consumer's pull request. It can match more messages than
+     * the filter that the consumer sent ({@code own}).
      *
      * @param topic the topic's name, including its namespace
      */
@@ -39,6 +46,9 @@ public interface RemotingPullCoordinator {
         return own;
     }
 
-    /** Records that a consumer received the messages below the offset. */
+    /**
+     * Records that a pull has returned the queue's messages up to, but not including, {@code nextOffset} to a consumer
+     * of the group.
+     */
     default void pulled(GroupQueueKey queue, long nextOffset) {}
 }

@@ -7,17 +7,21 @@ import io.argosy.server.listener.ByteBudget;
 import java.util.Optional;
 
 /**
- * Reserves memory for the messages of one response. The memory is reserved before the messages are loaded and released
- * when the response is passed to the transport, which accounts for it until the client has read it. Message sizes are
- * unknown before loading, so the first reservation is small. Used by one thread at a time.
+ * Reserves memory for the messages of one response to a consumer. The memory is reserved before the messages are
+ * loaded. It is released when the response is handed to the network layer, which does its own accounting until the
+ * client has read the response. Message sizes are unknown before loading, so the first reservation is small. Used by
+ * one thread at a time.
  */
 final class ResponseMemoryReservation {
 
-    /** The error text for a request that obtains no memory. */
+    /** The error message for a consumer request that fails because no memory could be reserved for its response. */
     static final String EXHAUSTED =
             "the memory for responses is exhausted by responses that clients have not read; try again";
 
-    /** The first reservation is the free memory divided by this number, because many responses load concurrently. */
+    /**
+     * A response initially reserves at most the free response memory divided by this number, because many responses are
+     * loaded concurrently.
+     */
     private static final int FREE_PARTS = 16;
 
     private final ByteBudget budget;
@@ -48,14 +52,17 @@ final class ResponseMemoryReservation {
         return true;
     }
 
-    /** Returns the number of bytes to load. Loading stops after the message that crosses this limit. */
+    /**
+     * Returns how many bytes of messages the caller may load, which is the amount reserved so far. The last message
+     * loaded may exceed this limit.
+     */
     long loadBytesMax() {
         return takenBytes;
     }
 
     /**
-     * Grows the reservation to the loaded size. If that fails, the caller must discard the loaded messages, and
-     * {@link #await} waits for the full size.
+     * Grows the reservation to the actual size of the loaded messages. Returns false if there is not enough memory. The
+     * caller must then discard the messages, and can call {@link #await} to wait until that size is available.
      */
     boolean growTo(long loadedBytes) {
         long more = loadedBytes - takenBytes;

@@ -16,27 +16,42 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Decides where pull and remoting consumers start in a queue for which their consumer group has no offset. */
+/**
+ * Decides at which offset a pull consumer or RocketMQ remoting consumer starts in a queue for which its consumer group
+ * has no committed offset.
+ */
 final class StartOffsetResolver {
 
     private static final int SUBSCRIPTIONS_MAX = 10_000;
 
     private final ConsumeService service;
 
-    /** Consumer groups that subscribed to a topic before it existed: all its messages are new to them. */
+    /**
+     * The (consumer group, topic) pairs for which the group subscribed before the topic existed. Such a group starts at
+     * the topic's first message, even if it is configured to start at the latest.
+     */
     private final PerUserLruCache<Boolean> awaited = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
 
-    /** The time when a remoting consumer group began to read a topic, if it did so under this leader. */
+    /**
+     * For each consumer group and topic, the time when the group's RocketMQ remoting consumers first read the topic.
+     * Present only if that happened while this replica was the leader.
+     */
     private final PerUserLruCache<Long> beganMillis = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
 
-    /** The subscriptions whose start offsets are proposed and not yet applied. Used on the event loop only. */
+    /**
+     * The (consumer group, topic) pairs whose start offsets have been proposed to the Raft log but not yet applied, so
+     * that they are not proposed twice. Used on the event loop only.
+     */
     private final Set<GroupTopicKey> proposed = new HashSet<>();
 
     StartOffsetResolver(ConsumeService service) {
         this.service = service;
     }
 
-    /** Records a subscription to a topic that may not exist yet. Thread-safe. */
+    /**
+     * Remembers that a consumer group subscribed to a topic that does not exist yet, so that the group will start at
+     * the topic's first message. Does nothing if the topic exists. Thread-safe.
+     */
     void subscribed(String group, String topic) {
         if (service.parts().topics().topic(topic).isEmpty()
                 && service.policies().startsAtLatest(group)) {
@@ -45,9 +60,9 @@ final class StartOffsetResolver {
     }
 
     /**
-     * Commits the end offset of every queue as the start position, if the group starts at the latest message and has
-     * never read the topic. Then runs the action on a worker. All queues are committed together, so a queue without an
-     * offset must have been added later.
+     * If a consumer group is configured to start at the latest message and has never read the topic, commits the end
+     * offset of every queue as its start position. Then runs the action on a worker thread. Because all queues are
+     * committed together, a queue without an offset must have been added to the topic later.
      */
     void commitIfLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
@@ -87,8 +102,9 @@ final class StartOffsetResolver {
     }
 
     /**
-     * Returns the oldest retained offset if a remoting consumer must start there, in a queue whose first messages have
-     * expired. Returns empty if the client's own start setting applies. Runs on a worker.
+     * Chooses the start offset for a RocketMQ remoting consumer in a queue that has no committed offset and whose first
+     * messages were deleted by retention. Returns the oldest retained offset if the consumer must start there, or empty
+     * if the client's own start setting applies. Runs on a worker thread.
      */
     OptionalLong oldestIfWanted(GroupQueueKey queue) {
         ConsumerGroupTable applied = service.parts().applied();
@@ -99,8 +115,8 @@ final class StartOffsetResolver {
         if (!begun) {
             beganMillis.put(key, service.nowMillis());
         }
-        // Offsets in other queues do not prove that this queue's messages are new to the group, so compare their time
-        // with the time when the group began to read.
+        // Find out when the consumer group began to read the topic. Having offsets in other queues is not enough to
+        // start this queue at its oldest message: that message must also have been stored after this time.
         long since = beganMillis.get(key).orElseGet(() -> applied.createdMillis(queue.group()));
         boolean wanted = oldest > 0
                 && (applied.settings(queue.group()).start().isPresent()

@@ -15,14 +15,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Proposes the leader's commands to the Raft log. The proposer receives the state machine's result of the command, or
+ * Proposes the leader's commands to the Raft log. The caller receives the state machine's result for the command, or
  * the reason why the command was not applied.
  */
 public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
 
     /**
-     * Looks up the result of an applied entry. Valid on the applier thread, directly after the batch that contains the
-     * entry.
+     * Looks up the result that the state machine produced for a log entry. Call it only on the thread that applies
+     * entries, directly after the batch that contains the entry was applied.
      */
     @FunctionalInterface
     public interface Results {
@@ -52,7 +52,10 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
             return this instanceof Done<R> done ? next.apply(done.result) : asFailure();
         }
 
-        /** Casts an unsuccessful outcome to another result type, so that a dependent operation can return it. */
+        /**
+         * Casts an unsuccessful outcome to another result type, so that a caller with that result type can pass the
+         * failure on.
+         */
         @SuppressWarnings("unchecked") // Only a successful outcome holds a result.
         default <S> Outcome<S> asFailure() {
             if (isDone()) {
@@ -79,7 +82,10 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
             return this instanceof Busy;
         }
 
-        /** Ends a request with this outcome. */
+        /**
+         * Responds to a client request according to this outcome: with the result on success, and otherwise with the
+         * failure.
+         */
         default void complete(Completion<R> completion) {
             if (this instanceof Done<R> done) {
                 completion.complete(done.result);
@@ -116,9 +122,9 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
     }
 
     /**
-     * Proposes an encoded command and calls the listener once: on the applier thread if the command was applied,
-     * otherwise on any thread, possibly before this method returns. The caller must not hold a lock that the listener
-     * takes.
+     * Proposes an encoded command to the Raft log, and calls the listener once with the outcome. If the command was
+     * applied, the listener runs on the thread that applies log entries. Otherwise it runs on any thread, possibly
+     * before this method returns. The caller must not hold a lock that the listener takes.
      *
      * @param payload one encoded command; must not be modified afterwards
      * @param type the result type of the command

@@ -7,14 +7,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the heap, in estimated bytes, of leader state that grows with in-flight messages and backlogs. When the memory
- * is exhausted, the requesting component rejects the request, waits or retries later. Each category of use gets at most
- * half of the total, so it cannot starve the others. Within a category, one user cannot hold more bytes than remain
- * free (ADR 33). Thread-safe.
+ * Limits the estimated heap usage of the leader's in-memory state that grows with in-flight messages and backlogs. When
+ * a reservation fails, the requesting component rejects its request, waits or retries later. The memory is divided into
+ * categories ({@link Use}). Each category may take at most half of the total, so that it cannot starve the others.
+ * Within a category, one user may hold at most as many bytes as are still free (ADR 33). Thread-safe.
  */
 public final class LeaderMemoryBudget {
 
-    /** The leader's state may use a quarter of the heap. Client requests and responses share another quarter. */
+    /**
+     * The leader's in-memory state may use the maximum heap size divided by this number. Client requests and responses
+     * have a separate limit, also a quarter of the heap.
+     */
     private static final int HEAP_PARTS = 4;
 
     /** A category of memory use, with its own limit and metric. */
@@ -22,19 +25,23 @@ public final class LeaderMemoryBudget {
         /** Messages that were delivered and are not yet acknowledged. */
         HELD_MESSAGES("held_messages"),
         /**
-         * The failure reasons of nacked messages that await redelivery. This category has a lower limit, because it
-         * grows together with {@link #HELD_MESSAGES}, and the two would otherwise take all the memory.
+         * The failure reasons that consumers reported for messages that await redelivery. This category has a lower
+         * limit than the others, because it grows together with {@link #HELD_MESSAGES}, and the two would otherwise
+         * take all the memory.
          */
         FAILURE_TEXTS("failure_texts", 8),
-        /** The acknowledged offsets that follow an unacknowledged message. */
+        /**
+         * The record of which messages were acknowledged out of order, while an earlier message of their queue is still
+         * unacknowledged.
+         */
         ACKNOWLEDGED_MESSAGES("acknowledged_messages"),
-        /** The index from message groups to their messages in a backlog. */
+        /** The index from each message group (ordering key) to its messages in the backlog of a FIFO topic. */
         MESSAGE_GROUPS("message_groups"),
-        /** The results of applying a consumer group's filters to a backlog. */
+        /** The record of which backlog messages match a consumer group's filters. */
         FILTERED_MESSAGES("filtered_messages"),
         /** The subscriptions and published topics that clients have reported. */
         SUBSCRIPTIONS("subscriptions"),
-        /** The status checks of open transactions. */
+        /** The requests that ask producers whether their open transactions should commit or roll back. */
         PRODUCER_QUESTIONS("producer_questions");
 
         private final String label;
@@ -54,7 +61,7 @@ public final class LeaderMemoryBudget {
             this.parts = parts;
         }
 
-        /** Returns the label value in metrics. */
+        /** Returns the value of the metric label that identifies this memory category. */
         public String label() {
             return label;
         }
@@ -92,7 +99,10 @@ public final class LeaderMemoryBudget {
         private final long ownMaxBytes;
         private final Map<String, Account> ofUsers;
 
-        /** The bytes reserved through this account. */
+        /**
+         * The bytes reserved through this particular account, without those that other users have reserved in the same
+         * memory category.
+         */
         private final AtomicLong heldBytes = new AtomicLong();
 
         private final boolean isShare;
@@ -112,10 +122,10 @@ public final class LeaderMemoryBudget {
         }
 
         /**
-         * Returns the sub-account of a user. Sub-accounts are never removed, so pass only authenticated users. Bytes
-         * must be released through the account that reserved them.
+         * Returns the account that tracks one user's part of this memory category. User accounts are never removed, so
+         * pass only authenticated users. Bytes must be released through the account that reserved them.
          *
-         * @param user empty for a caller without a user, which gets this account
+         * @param user the user name; if it is empty (an anonymous caller), this account itself is returned
          */
         public Account of(String user) {
             return user.isEmpty() ? this : ofUsers.computeIfAbsent(user, first -> new Account(this));
@@ -159,7 +169,8 @@ public final class LeaderMemoryBudget {
         }
 
         /**
-         * Reserves bytes even above the limit, for data that cannot be dropped. Less memory remains for other callers.
+         * Reserves bytes even if that exceeds the memory limit, for data that cannot be dropped. The bytes still count
+         * toward the limit for later reservations.
          */
         public void forceTake(long wanted) {
             bytes.addAndGet(wanted);

@@ -9,15 +9,17 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Tracks the broker group's leader for the layers above Raft. A new leader serves requests only after it has applied an
- * entry of its own term. Until then, entries committed in earlier terms may not be visible locally (thesis 6.4).
+ * Tracks which replica leads the broker group, for the broker code above Raft. A new leader serves requests only after
+ * it has applied an entry of its own term. Until then, it may not have applied all entries that were committed in
+ * earlier terms (Raft thesis, section 6.4).
  */
 public final class LeadershipTracker implements LeadershipView {
 
     private final ReplicaId self;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-    // Written under the monitor by the Raft loop and the applier thread; read by any thread.
+    // Written while synchronized on this object, by the Raft event loop and the thread that applies log entries. Read
+    // by any thread without locking.
     private volatile View view = View.NONE;
     private RaftRole role = RaftRole.FOLLOWER;
     private long appliedTerm;
@@ -54,7 +56,8 @@ public final class LeadershipTracker implements LeadershipView {
     }
 
     /**
-     * Notes the term of newly applied entries. Called on the applier thread, after the entries are visible to readers.
+     * Records the term of newly applied log entries, so that a new leader starts serving once it has applied an entry
+     * of its own term. Called on the thread that applies entries, after their effects are visible to readers.
      */
     public void applied(List<LogEntry> entries) {
         long term = entries.get(entries.size() - 1).term();

@@ -6,7 +6,10 @@ import java.util.Optional;
 /** This replica's knowledge of the broker group's leader. Thread-safe. */
 public interface LeadershipView {
 
-    /** Returns the latest view. Once a listener has been notified, this must not return an older view. */
+    /**
+     * Returns the current term and leader. After listeners have been notified of a change, this method must not return
+     * the state from before that change.
+     */
     View view();
 
     /**
@@ -16,11 +19,12 @@ public interface LeadershipView {
     void onChange(Runnable listener);
 
     /**
-     * A snapshot of the leadership state.
+     * A snapshot of what this replica knows about the Raft leader.
      *
-     * @param leader empty while no leader is known, and on a new leader until it serves requests
-     * @param self whether this replica is the leader and serves requests, which requires an applied entry of its own
-     *     term
+     * @param leader the leader's ID; empty if no leader is known, or if this replica was elected but is not ready to
+     *     serve yet
+     * @param self whether this replica is the leader and is ready to serve, which requires that it has applied an entry
+     *     of its own term
      */
     record View(long term, Optional<ReplicaId> leader, boolean self) {
 

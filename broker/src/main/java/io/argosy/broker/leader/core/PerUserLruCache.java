@@ -12,12 +12,18 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A bounded map. When it is full, it evicts the least recently used entry of the user with the most entries, so one
- * user cannot displace the others. Thread-safe: network threads and workers use it for one lookup at a time.
+ * A bounded map whose entries each belong to a user. When it is full, it evicts the least recently used entry of the
+ * user with the most entries, so one user cannot displace the others. Thread-safe; the lock is held only briefly,
+ * because network threads take it.
  */
 public final class PerUserLruCache<V> {
 
-    /** @param digest a hash of the client-chosen names, so that every entry has a fixed size */
+    /**
+     * The key of a cache entry.
+     *
+     * @param digest a hash of the names that identify the entry, such as a group and a client ID. Clients choose these
+     *     names, so they are hashed to give every entry a fixed size.
+     */
     public record Key(String user, UUID digest) {}
 
     private final int entriesMax;
@@ -28,7 +34,7 @@ public final class PerUserLruCache<V> {
         this.entriesMax = entriesMax;
     }
 
-    /** Returns a key that belongs to no user. */
+    /** Returns the cache key for the given names, for an entry that is not attributed to any particular user. */
     public static Key key(String... names) {
         return keyOfUser("", names);
     }
@@ -41,7 +47,9 @@ public final class PerUserLruCache<V> {
         return Optional.ofNullable(byUser.get(key.user)).map(entries -> entries.get(key.digest));
     }
 
-    /** Returns the values that any user has stored under the digest. Takes time linear in the number of users. */
+    /**
+     * Returns the values that all users have stored under the given key hash. Takes time linear in the number of users.
+     */
     public synchronized List<V> getOfAllUsers(UUID digest) {
         return byUser.values().stream()
                 .map(entries -> entries.get(digest))

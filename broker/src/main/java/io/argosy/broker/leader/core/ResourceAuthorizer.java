@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Authorizes client actions. Every use of a topic or consumer group is checked here, mostly through {@link TopicAccessChecker}.
- * Implementations must be thread-safe and cheap, because each single send calls them.
+ * Authorizes client actions. Every use of a topic or consumer group is checked here, mostly through
+ * {@link TopicAccessChecker}. Implementations must be thread-safe and cheap, because they are called for every send.
  */
 @FunctionalInterface
 public interface ResourceAuthorizer {
@@ -28,8 +28,9 @@ public interface ResourceAuthorizer {
     }
 
     /**
-     * Charges a topic or a consumer group to the user's quota, unless it exists already. Call this after the permission
-     * check and before a request that may create it.
+     * Counts a new topic or consumer group against the number that the user may create. Does nothing if the topic or
+     * group already exists. Call this after the permission check, and before executing a request that may create the
+     * topic or group.
      *
      * @return the error if the user has reached the quota
      */

@@ -4,22 +4,24 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Runs an owner's steps one at a time and in order, on whichever thread triggers them, without a dedicated thread. Each
- * step is chosen under the owner's lock and run outside the lock, so it may call back into the owner. If a thread is
- * already running steps, other threads return immediately; the running thread sees their changes when it chooses the
- * next step.
+ * Runs the tasks (steps) of an owning object one at a time and in order, without a dedicated thread: whichever thread
+ * calls {@link #run} executes them. Each step is chosen under the owner's lock but runs outside it, so a step may call
+ * back into the owner. If one thread is already running steps, other callers return immediately, and the running thread
+ * picks up their work.
  */
 public final class SerialRunner {
 
     private final Object lock;
     private final Supplier<Optional<Runnable>> next;
 
-    /** Whether a thread is currently running steps. Guarded by the lock. */
+    /** Whether some thread is currently executing tasks in {@link #run}. Guarded by {@code lock}. */
     private boolean running;
 
     /**
-     * @param lock guards the state that {@code next} reads
-     * @param next chooses the next step, under the lock; returns empty if there is no work
+     * Creates a runner that executes the tasks from {@code next} one at a time.
+     *
+     * @param lock the lock that guards the state that {@code next} reads
+     * @param next returns the next task, or empty if there is no work; called with the lock held
      */
     public SerialRunner(Object lock, Supplier<Optional<Runnable>> next) {
         this.lock = lock;
@@ -27,9 +29,9 @@ public final class SerialRunner {
     }
 
     /**
-     * Runs steps until none is left. Call this without the lock, after any change that may have enabled a step. An
-     * exception from a step is rethrown only after the last step, because other threads rely on this thread to run
-     * their steps.
+     * Runs tasks until the supplier has no more, or returns immediately if another thread is already running them. Call
+     * this without holding the lock, after any state change that may have created work. If a task throws, the remaining
+     * tasks still run before the exception is rethrown, because other threads rely on this thread to run them.
      */
     public void run() {
         synchronized (lock) {

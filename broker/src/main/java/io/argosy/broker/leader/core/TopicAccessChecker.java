@@ -26,8 +26,8 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
         /** Reading messages. */
         READ(Action.SUBSCRIBE),
         /**
-         * Acknowledging delivered messages and working with offsets, which is allowed even while the topic is not
-         * readable.
+         * Acknowledging delivered messages, and committing or looking up offsets. These operations are allowed even
+         * while reading from the topic is disabled.
          */
         SETTLE(Action.SUBSCRIBE),
         /** Publishing messages. */
@@ -55,7 +55,8 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
             });
         }
         access.require(caller, use.action, Resource.TOPIC, name);
-        // Checked after the permission, because this error reveals that the topic exists.
+        // Check whether the topic is enabled for reading or writing only after the permission check, because this error
+        // would reveal to an unauthorized client that the topic exists.
         topic.ifPresent(found -> requireOpen(found, use));
         return topic;
     }
@@ -74,16 +75,16 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
     }
 
     /**
-     * Requires the permission to recall the topic's delayed messages or end its transactions. Checks nothing if the
-     * topic was permanently deleted.
+     * Throws unless the caller has the publish permission on the topic, which is needed to cancel its delayed messages
+     * or to end its transactions. Checks nothing if the topic was permanently deleted.
      */
     public void requirePublish(Caller caller, int topicId) {
         topics.stored(topicId).ifPresent(topic -> access.require(caller, Action.PUBLISH, Resource.TOPIC, topic.name()));
     }
 
     /**
-     * Validates a consumer group's name and the caller's permission. The first use creates the group, so a new group
-     * must fit the caller's quota.
+     * Validates a consumer group's name, checks that the caller may use the group, and returns the name. A group is
+     * created on first use, so for a new group this also checks the caller's quota of consumer groups.
      */
     public String group(Caller caller, String name) {
         ResourceNames.groupProblem(name).ifPresent(problem -> {

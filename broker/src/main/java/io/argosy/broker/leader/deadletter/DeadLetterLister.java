@@ -18,13 +18,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** Lists the dead-letter messages that have not been redriven, one bounded page at a time. */
+/**
+ * Lists, page by page, the messages in a consumer group's dead-letter queue that have not been redriven (re-published
+ * to their original topic).
+ */
 public record DeadLetterLister(DeadLetterMover deadLetters, String group, MessageFilter filter) {
 
     private static final int PAGE_SIZE = 1000;
     private static final long BYTES_MAX = 4 << 20;
 
-    /** Reads the page that starts at the offset. Thread-safe. */
+    /** Reads one page of dead-letter messages from the given queue, starting at offset {@code from}. Thread-safe. */
     public void list(int queueId, long from, Consumer<DeadLetterPage> answer) {
         deadLetters.term.executeAsLeader(
                 () -> deadLetters.leases.workers().execute(() -> readPage(queueId, from, answer)),
@@ -71,7 +74,8 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
         try {
             message = EditableMessage.parse(stored.bytes());
         } catch (IOException e) {
-            // A redrive rejects this message later, and reports the parse error then.
+            // List the unparsable message without its properties. The parse error is reported when an operator tries to
+            // re-publish (redrive) the message.
             message = EditableMessage.empty();
         }
         return new DeadLetterRef(
@@ -83,7 +87,10 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                 message.messageGroup());
     }
 
-    /** Returns a numeric property, or 0 if it is not a number. A producer can have set any value. */
+    /**
+     * Returns a message property as a number, or 0 if it is missing or not numeric. The value cannot be trusted,
+     * because a producer may have set it.
+     */
     private static long number(EditableMessage message, String property) {
         String text = message.property(property, "0");
         return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;

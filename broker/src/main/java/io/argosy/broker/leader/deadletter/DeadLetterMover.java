@@ -47,33 +47,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves messages to their consumer group's dead-letter queue, which is an ordinary topic, and back when they are
- * redriven. One log entry appends the copy and acknowledges the source, so a move happens exactly once, even across a
- * leader change. A failed move of an exhausted message is retried, and the message is not delivered in the meantime.
- * Runs on the event loop; workers load and encode the messages.
+ * Moves messages to their consumer group's dead-letter queue, which is an ordinary topic. Also redrives them, which
+ * means moving them back to their original topic. A single log entry both appends the copy and acknowledges the source
+ * message, so a move happens exactly once, even across a leader change. If a message has used up its delivery attempts
+ * and its move fails, the move is retried, and the message is not delivered in the meantime. Runs on the event loop;
+ * worker threads load and encode the messages.
  */
 public final class DeadLetterMover {
 
     private static final Logger log = LoggerFactory.getLogger(DeadLetterMover.class);
 
-    /** Maximum number of concurrent moves. Each holds a message of up to 4 MiB. */
+    /**
+     * The maximum number of messages that are being moved to or from dead-letter queues at the same time. Each move
+     * keeps a message of up to 4 MiB in memory.
+     */
     private static final int IN_FLIGHT_MAX = 8;
 
     private static final String NOT_LEADING = "the leader changed";
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** The direction of a move and its behavior on failure. */
+    /** Whether a message is moved into or out of the dead-letter queue, and what happens if the move fails. */
     public enum MoveMode {
         /** Moves to the dead-letter queue, and retries until the move succeeds. */
         THERE,
-        /** Moves to the dead-letter queue without retries, because retention is about to delete the message. */
+        /**
+         * Moves a message to the dead-letter queue, and does not retry on failure, because retention is about to delete
+         * the message.
+         */
         THERE_AT_ONCE,
-        /** Moves to the dead-letter queue without retries, and reports a concurrent change to the operator. */
+        /**
+         * Moves a message to the dead-letter queue at an operator's request, without retries. If another request
+         * changes the message concurrently, the conflict is reported.
+         */
         BY_OPERATOR,
-        /** Redrives a dead-letter message to its origin topic, without retries. */
+        /** Moves a message from the dead-letter queue back to its original topic (a redrive), without retries. */
         BACK,
-        /** As {@link #BACK}, but only the consumer group that owns the dead-letter queue receives the message. */
+        /**
+         * Moves a message from the dead-letter queue back to its original topic, but only the consumer group that
+         * dead-lettered it receives it again.
+         */
         BACK_TO_GROUP;
 
         boolean isRedrive() {
@@ -90,15 +103,15 @@ public final class DeadLetterMover {
     }
 
     /**
-     * The reason that {@link MoveRequest#onDone} gets if an operator's move loses to another request, or the message is
-     * gone.
+     * The failure reason that is passed to {@link MoveRequest#onDone} if an operator tries to move a message that
+     * another request has just changed, or that retention has deleted.
      */
     static final String CONFLICT = "another request changed this message concurrently";
 
     /**
-     * A request to move one message.
+     * A request to move one message into or out of a dead-letter queue.
      *
-     * @param guard checks the target topic of a redrive
+     * @param guard checks whether a message may be moved back to its original topic
      * @param onDone receives the reason for a failure, or an empty string if the message was moved
      */
     public record MoveRequest(
@@ -151,7 +164,8 @@ public final class DeadLetterMover {
                 continue; // Drop the move: the next leader will find the message again.
             }
             inFlight++;
-            // The move's entry refers to the lease, so the lease must be committed first.
+            // The log entry that moves the message refers to the message's current lease, so wait until that lease is
+            // committed.
             leases.proposer().onCommit(outcome -> {
                 if (outcome.isDone()) {
                     leases.workers().execute(() -> move(next));
@@ -162,7 +176,12 @@ public final class DeadLetterMover {
         }
     }
 
-    /** @param problem the reason why the message was not moved; empty on success */
+    /**
+     * Ends one attempt to move a message, by scheduling a retry or reporting the result, and starts the next queued
+     * move.
+     *
+     * @param problem the reason why the message was not moved; empty on success
+     */
     private void finish(MoveRequest dead, String problem) {
         inFlight--;
         if (dead.mode != MoveMode.THERE || problem.isEmpty() || dead.active.closed()) {
@@ -219,7 +238,12 @@ public final class DeadLetterMover {
         });
     }
 
-    /** @param letters the dead-letter topic; empty for a redrive, where the message names its target */
+    /**
+     * Reads the message to be moved from the log, and then continues the move on a worker thread.
+     *
+     * @param letters the dead-letter topic to move the message to; empty if the message is moving back to the original
+     *     topic that its properties name
+     */
     private void load(MoveRequest dead, Optional<TopicView> letters) {
         CompletableFuture<?> unused = leases.queueMessages()
                 .read(dead.queue.topicId(), dead.queue.queueId(), dead.offset, 1, 1)
@@ -248,8 +272,8 @@ public final class DeadLetterMover {
             EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
             Optional<TopicView> topic = letters.or(() -> leases.topics().topic(destination(dead, message)));
             if (topic.isEmpty() && destination(dead, message).equals(ResourceNames.RETRY_PREFIX + owner(dead))) {
-                // Create the retry topic on demand, because an orderly remoting consumer dead-letters messages without
-                // ever creating it.
+                // The message goes back to the consumer group's retry topic, which does not exist yet, so create it. An
+                // ordered RocketMQ remoting consumer dead-letters messages without ever creating that topic.
                 createAndMove(dead, destination(dead, message));
                 return;
             }
@@ -281,8 +305,9 @@ public final class DeadLetterMover {
     }
 
     /**
-     * Skips a message that was redriven to another consumer group. Such a message can have a lease in this group if a
-     * leader failed after leasing it and before skipping it.
+     * Skips a message instead of dead-lettering it, because it was re-published from a dead-letter queue for another
+     * consumer group only. This group can have a lease on such a message if a previous leader failed before it could
+     * skip the message.
      */
     private void skip(MoveRequest dead) {
         update(dead, held -> held.skip(dead.queue.queueId(), dead.offset));
@@ -291,14 +316,20 @@ public final class DeadLetterMover {
                 dead.mode.isManual() ? "the message was redriven to another consumer group; this group skips it" : "");
     }
 
-    /** Ends the move of a message that retention has deleted. */
+    /**
+     * Abandons the attempt to move a message into or out of the dead-letter queue, because retention has already
+     * deleted the message.
+     */
     private void deleted(MoveRequest dead) {
         int queueId = dead.queue.queueId();
         update(dead, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(dead.queue.topicId(), queueId)));
         finish(dead, dead.mode.isManual() ? CONFLICT : "");
     }
 
-    /** Changes the leases of the message's subscription, unless it is closed. */
+    /**
+     * Applies a change to the consumer group's table of in-flight messages, and wakes up waiting receive requests. Does
+     * nothing if that in-memory state was discarded, for example after a leader change.
+     */
     private static void update(MoveRequest dead, Consumer<LeaseTable> change) {
         if (!dead.active.closed()) {
             change.accept(dead.active.subscription.held);
@@ -319,7 +350,11 @@ public final class DeadLetterMover {
         finish(dead, dead.mode.isManual() && outcome != ConditionalEnqueueApplier.Outcome.DONE ? CONFLICT : "");
     }
 
-    /** @param applied receives the command's result, on the applier thread */
+    /**
+     * Proposes a command to the Raft log as one step of moving a message. If the proposal fails, the move fails.
+     *
+     * @param applied receives the command's result, on the thread that applies log entries
+     */
     private <R> void propose(MoveRequest dead, Command command, Class<R> type, Consumer<R> applied) {
         leases.proposals().propose(command, type, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
@@ -330,7 +365,9 @@ public final class DeadLetterMover {
         });
     }
 
-    /** Returns the consumer group whose dead-letter message is redriven. */
+    /**
+     * Returns the consumer group from whose dead-letter queue the message is being moved back to its original topic.
+     */
     private static String owner(MoveRequest dead) {
         return dead.queue.group().substring(ResourceNames.REDRIVE_PREFIX.length());
     }
@@ -339,7 +376,11 @@ public final class DeadLetterMover {
         return RedriveJob.destination(owner(dead), letter);
     }
 
-    /** Restores the original message and counts the redrive. A count that is not a number is treated as 0. */
+    /**
+     * Builds the log command that moves a dead-letter message back to its original topic. Removes the dead-letter
+     * properties, and increments the property that counts how often the message was moved back. A non-numeric count is
+     * treated as 0.
+     */
     private ConditionalEnqueue toOrigin(MoveRequest dead, TopicView origin, EditableMessage letter) {
         // Consumers read only queue 0 of a retry topic.
         int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : number(letter, ORIGIN_QUEUE);
@@ -355,7 +396,8 @@ public final class DeadLetterMover {
     }
 
     private ConditionalEnqueue toDlq(MoveRequest dead, TopicView letters, EditableMessage letter) {
-        // The topic name in the message is the producer's, which may differ from the full name.
+        // Prefer the topic's full name from the broker's metadata. The message itself has the name that its producer
+        // used, which may lack the namespace.
         String topic =
                 leases.topics().topic(dead.queue.topicId()).map(TopicView::name).orElseGet(letter::topic);
         letter.putProperty(REASON, dead.reason)
@@ -367,7 +409,8 @@ public final class DeadLetterMover {
                 .removeProperty(DeadLetterProperties.RETRY_TOPIC);
         String failure = dead.lease.failure();
         if (failure.isEmpty()) {
-            // The message may carry these properties from an earlier move to a dead-letter queue.
+            // No failure reason is known this time, so remove any that is left over from an earlier move of this
+            // message to a dead-letter queue.
             letter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
         } else {
             letter.putProperty(FAILURE, failure).putProperty(FAILURE_KIND, ConsumerFailureText.kind(failure));

@@ -7,15 +7,16 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * The operators' commands on a consumer group's dead-letter queue, served by the leader. Thread-safe; callbacks run on
- * any thread.
+ * The operator commands for a consumer group's dead-letter queue, served by the leader. They list its messages, move a
+ * message into it, and redrive messages (re-publish them to their original topic). Thread-safe; callbacks run on any
+ * thread.
  */
 public interface DeadLetterOperations {
 
     /**
-     * A dead-letter message that has not been redriven yet, and its origin.
+     * The position of a message in a dead-letter queue, and the position that the message originally had.
      *
-     * @param originTopic the topic that a redrive writes to
+     * @param originTopic the topic to which a redrive would re-publish the message
      */
     record DeadLetterRef(
             int queueId, long offset, String originTopic, int originQueue, long originOffset, String messageGroup) {}
@@ -29,45 +30,48 @@ public interface DeadLetterOperations {
      */
     record DeadLetterPage(boolean leading, List<DeadLetterRef> letters, long next, List<Long> ends, String problem) {}
 
-    /** Reads the page of dead-letter messages that starts at the offset. */
+    /**
+     * Reads one page of a consumer group's dead-letter messages, starting at offset {@code from} of the given queue.
+     */
     void listDeadLetters(String group, MessageFilter filter, int queueId, long from, Consumer<DeadLetterPage> answer);
 
     /**
-     * The result of a redrive.
+     * The result of a redrive, which re-publishes dead-letter messages to their original topics.
      *
-     * @param moved the number of redriven messages; 0 if none was left
-     * @param problem the reason why some messages were not redriven; empty on success
+     * @param moved the number of re-published messages; 0 if none was left
+     * @param problem the reason why some messages were not re-published; empty on success
      */
     record RedriveResult(boolean leading, int moved, String problem) {}
 
     /**
-     * Checks whether messages may be redriven to their origin topic, and returns the reason if not. Must be
-     * thread-safe.
+     * Checks whether dead-letter messages may be re-published (redriven) to their original topic, and returns the
+     * reason if not. Must be thread-safe.
      */
     @FunctionalInterface
     interface RedriveGuard {
 
-        /** Allows all topics. */
+        /** A guard that allows dead-letter messages to be re-published to any topic. */
         RedriveGuard NONE = topic -> Optional.empty();
 
         Optional<String> problem(String originTopic);
     }
 
     /**
-     * How dead-letter messages are redriven.
+     * The options for re-publishing (redriving) dead-letter messages to their original topics.
      *
-     * @param onlyThisGroup whether all other consumer groups skip the messages
+     * @param onlyThisGroup whether only the consumer group that dead-lettered the messages receives them again; other
+     *     groups then skip them
      * @param guard rejects topics that the operator may not publish to
      */
     record RedriveOptions(boolean onlyThisGroup, RedriveGuard guard) {}
 
     /**
-     * Redrives these messages to their origin topics. Messages of one message group are moved sequentially, in list
-     * order.
+     * Re-publishes the given dead-letter messages to their original topics. Messages with the same message group
+     * (ordering key) are re-published one at a time, in list order.
      */
     void redrive(String group, List<DeadLetterRef> letters, RedriveOptions options, Consumer<RedriveResult> answer);
 
-    /** Redrives up to {@code max} messages that match the filter. */
+    /** Re-publishes up to {@code max} dead-letter messages that match the filter to their original topics. */
     void redrive(String group, MessageFilter filter, int max, RedriveOptions options, Consumer<RedriveResult> answer);
 
     /** The outcome of an operator's request to dead-letter a message. */
@@ -80,12 +84,13 @@ public interface DeadLetterOperations {
     }
 
     /**
-     * The result of dead-lettering one message, with its effect on the message group.
+     * The result of an operator's request to move one message to the dead-letter queue. For a FIFO topic, it also tells
+     * whether another message still blocks delivery for the same message group (ordering key).
      *
      * @param problem the reason for a failure; empty on success
-     * @param messageGroup the message group; empty if the message has none or the topic is unordered
+     * @param messageGroup the moved message's message group; empty if it has none or the topic is not FIFO
      * @param clientId the client that received the message last; empty if it was never delivered
-     * @param heldOffset the offset of another message that still blocks the message group
+     * @param heldOffset the offset of another unacknowledged message that still blocks the message group
      * @param heldBy the client that last received the message at {@code heldOffset}
      */
     record MoveResult(
@@ -102,6 +107,6 @@ public interface DeadLetterOperations {
         }
     }
 
-    /** Moves one message to the dead-letter queue, even while it is in flight. */
+    /** Moves one message to the consumer group's dead-letter queue, even if a consumer is currently processing it. */
     void deadLetter(String group, String topic, int queueId, long offset, Consumer<MoveResult> answer);
 }

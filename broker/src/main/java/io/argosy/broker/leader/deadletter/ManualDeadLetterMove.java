@@ -28,7 +28,10 @@ public final class ManualDeadLetterMove {
     private static final String REASON = "moved by an operator";
     private static final long RESERVED_MILLIS = 60_000;
 
-    /** Maximum number of tries. A try fails if the consumer changes the lease concurrently. */
+    /**
+     * The maximum number of attempts to move the message to the dead-letter queue. An attempt fails if a consumer
+     * changes the message's lease at the same time.
+     */
     private static final int TRIES = 3;
 
     private final LeaseContext leases;
@@ -58,7 +61,7 @@ public final class ManualDeadLetterMove {
         this.answer = answer;
     }
 
-    /** Starts the move. Thread-safe. */
+    /** Starts moving the message at the given offset to the consumer group's dead-letter queue. Thread-safe. */
     public static void begin(
             DeadLetterMover deadLetters,
             String group,

@@ -29,12 +29,13 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Redrives dead-letter messages to their origin topics. An internal consumer group records which are done: one log
- * entry appends the message to its origin and acknowledges it in the dead-letter queue, so each is moved exactly once,
- * even if the redrive is interrupted. Runs on the event loop.
+ * Redrives dead-letter messages, which means re-publishing them to their original topics. An internal consumer group on
+ * the dead-letter topic records which messages are done. A single log entry both appends a message to its original
+ * topic and acknowledges it for that group, so each message is moved exactly once, even if the job is interrupted. Runs
+ * on the event loop.
  *
- * <p>Messages of one message group are moved sequentially. If one fails, the rest of its message group stays in the
- * dead-letter queue.
+ * <p>Messages with the same message group (ordering key) are moved one at a time. If one fails, the later messages with
+ * that key stay in the dead-letter queue.
  */
 public final class RedriveJob {
 
@@ -65,7 +66,7 @@ public final class RedriveJob {
         this.answer = answer;
     }
 
-    /** Redrives the listed messages. Can be called on any thread. */
+    /** Starts re-publishing the listed dead-letter messages to their original topics. Can be called on any thread. */
     public void start(List<DeadLetterRef> letters) {
         Optional<TopicView> topic = deadLetters.leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + owner);
         if (topic.isEmpty() || letters.isEmpty()) {
@@ -75,7 +76,10 @@ public final class RedriveJob {
         }
     }
 
-    /** Finds up to {@code max} messages that match the filter, and redrives them. Can be called on any thread. */
+    /**
+     * Finds up to {@code max} dead-letter messages that match the filter, and re-publishes them to their original
+     * topics. Can be called on any thread.
+     */
     public void start(MessageFilter filter, int max) {
         find(new DeadLetterLister(deadLetters, owner, filter), max, new ArrayList<>(), 0, 0);
     }
@@ -99,8 +103,9 @@ public final class RedriveJob {
     }
 
     /**
-     * Returns the topic that a redrive writes to, or an empty string if this is not a dead-letter message. It is the
-     * topic that the broker read the message from, never one that a client has named.
+     * Returns the topic to which a dead-letter message is re-published, or an empty string if the message has no
+     * dead-letter properties. This is the topic that the broker recorded when it dead-lettered the message; a client
+     * cannot choose it.
      *
      * @param group the consumer group that owns the dead-letter queue
      */
@@ -141,7 +146,10 @@ public final class RedriveJob {
         active.wake();
     }
 
-    /** Moves the next message of a message group that has not been redriven yet. */
+    /**
+     * Starts moving the next dead-letter message in {@code lane} back to its original topic, skipping messages that
+     * were already moved. A lane lists messages with the same ordering key, which must be moved one at a time.
+     */
     private void next(ActiveSubscription active, TopicView topic, Deque<DeadLetterRef> lane) {
         while (!lane.isEmpty()) {
             DeadLetterRef letter = lane.removeFirst();

@@ -21,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Dead-letters the messages that retention is about to delete, if a consumer group has received but not acknowledged
- * them. It processes one subscription at a time. A message that is not moved in time is deleted. Runs on the event
- * loop.
+ * Moves messages that retention is about to delete to the dead-letter queue, if a consumer group has received but not
+ * acknowledged them. The job handles one consumer group and topic at a time. A message that is not moved before the job
+ * times out is deleted. Runs on the event loop.
  *
- * <p>Groups without consumers lose the most messages, so their state is loaded for this purpose and dropped afterwards.
- * A pause stops delivery but not retention, so paused groups are included.
+ * <p>Consumer groups without connected consumers lose the most messages, so their delivery state is loaded just for
+ * this job and dropped afterwards. Paused groups are included, because a pause stops delivery but not retention.
  */
 public final class RetentionDeadLetterJob {
 
@@ -34,24 +34,33 @@ public final class RetentionDeadLetterJob {
 
     static final String REASON = "expired";
 
-    /** Maximum number of moves before one trim of the log. */
+    /**
+     * The maximum number of messages that are moved to dead-letter queues each time that retention is about to delete
+     * old log segments.
+     */
     static final int MOVES_MAX = 10_000;
 
     /**
-     * The maximum time that dead-lettering may delay a trim of the log. The log is at least 75 % full and keeps growing
-     * in the meantime.
+     * The maximum time for which retention postpones deleting old log segments while their unacknowledged messages are
+     * moved to dead-letter queues. The wait is short because the log is at least 75 % full and keeps growing.
      */
     static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Maximum number of messages in one batch of moves. Their leases are replicated in one entry. */
+    /**
+     * The maximum number of messages whose move to the dead-letter queue is started at once. The leases that reserve
+     * these messages are replicated in one log entry.
+     */
     private static final int BATCH_MAX = 64;
 
-    /** Maximum number of failed moves per subscription. If the dead-letter topic cannot be created, all moves fail. */
+    /**
+     * The number of failed moves to the dead-letter queue after which the job gives up on a consumer group and topic.
+     * Without this limit, it would try every message in vain if the dead-letter topic cannot be created.
+     */
     private static final int FAILURES_MAX = 10;
 
     /**
-     * The number of scans. The second finds messages that were delivered, or whose lease was extended, during the
-     * first.
+     * How many times a consumer group's unacknowledged messages are searched for ones to dead-letter. The second pass
+     * finds messages that were delivered, or whose lease was extended, during the first.
      */
     private static final int SCANS = 2;
 
@@ -81,7 +90,10 @@ public final class RetentionDeadLetterJob {
         groups.addAll(byGroup.entrySet());
     }
 
-    /** Starts the moves. Thread-safe. */
+    /**
+     * Starts moving the unacknowledged messages that retention is about to delete to dead-letter queues, and runs
+     * {@code then} when that is done or has timed out. Thread-safe.
+     */
     public static void begin(
             DeadLetterMover deadLetters, Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
         deadLetters.leases.loop().execute(new RetentionDeadLetterJob(deadLetters, deleted, full, then)::start);
@@ -138,7 +150,10 @@ public final class RetentionDeadLetterJob {
                 whenOver);
     }
 
-    /** The moves of one consumer group in one topic. */
+    /**
+     * Moves one consumer group's unacknowledged messages in one topic to the dead-letter queue before retention deletes
+     * them.
+     */
     private final class SubscriptionMoves {
 
         private final ActiveSubscription active;
@@ -153,7 +168,10 @@ public final class RetentionDeadLetterJob {
         private int failed;
         private String problem = "";
 
-        /** @param known whether the subscription was already open */
+        /**
+         * @param known whether the consumer group's delivery state for the topic was already in memory; if not, it was
+         *     loaded only for this job and is dropped afterwards
+         */
         SubscriptionMoves(
                 ActiveSubscription active,
                 TopicView topic,

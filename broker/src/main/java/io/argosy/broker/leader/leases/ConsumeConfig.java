@@ -3,40 +3,50 @@ package io.argosy.broker.leader.leases;
 import java.time.Duration;
 
 /**
- * The limits for serving consumers. They are set per process, and apply only while it is the leader.
+ * The limits for serving consumers. They are set per broker process, and apply only while it is the leader.
  *
- * @param spanMax how far beyond a queue's first unacknowledged offset messages are delivered once the memory for
- *     tracking acknowledgements is exhausted (D22)
- * @param leasesMax the maximum number of in-flight messages per consumer group and topic. Each takes about 300 bytes of
- *     heap; the total of all groups is limited by memory.
- * @param parkedPerKeyMax the maximum number of waiting receives per consumer group and topic, and of waiting pulls per
- *     queue
- * @param parkedMax the maximum total number of waiting requests
- * @param autoCreateTopics whether topics are created by their first message, so that consumers wait for a missing topic
+ * @param spanMax how many offsets beyond a queue's first unacknowledged message delivery may advance once the memory
+ *     for tracking out-of-order acknowledgements is exhausted (design decision D22)
+ * @param leasesMax the maximum number of delivered but unacknowledged messages per consumer group and topic. Each takes
+ *     about 300 bytes of heap; a separate memory limit applies to all groups together.
+ * @param parkedPerKeyMax the maximum number of long-polling receive requests per consumer group and topic, and of
+ *     long-polling pull requests per queue
+ * @param parkedMax the maximum total number of long-polling requests
+ * @param autoCreateTopics whether topics are created by their first message; if so, consumers wait for a missing topic
+ *     instead of getting an error
  */
 public record ConsumeConfig(int spanMax, int leasesMax, int parkedPerKeyMax, int parkedMax, boolean autoCreateTopics) {
 
     public static final ConsumeConfig DEFAULT = new ConsumeConfig(1 << 20, 200_000, 1024, 100_000, false);
 
     /**
-     * How long new leases are batched before they are replicated. A longer delay causes more redeliveries after a
-     * failover.
+     * How long the leader collects new leases (records of which consumer has received which message) before it
+     * replicates them in one log entry. A longer delay causes more redeliveries after a failover.
      */
     static final Duration LEASE_LINGER = Duration.ofMillis(50);
 
-    /** The number of unreplicated changes at which new requests are rejected. */
+    /** When this many updates of consumer progress are waiting to be replicated, new consumer requests are rejected. */
     static final int PENDING_MAX = 200_000;
 
-    /** How long an acknowledgement waits while the log rejects entries. */
+    /**
+     * How long a consumer's acknowledgement waits while the Raft log temporarily rejects new entries. After that, the
+     * request fails with a retryable error.
+     */
     static final Duration BUSY_TIMEOUT = Duration.ofMillis(2500);
 
-    /** The delay after which the messages of a departed client become visible again. */
+    /** How long after a consumer has gone away its unacknowledged messages become available to other consumers. */
     public static final Duration RELEASE_DELAY = Duration.ofSeconds(1);
 
-    /** How long before its deadline a long-polling request gets its response. */
+    /**
+     * How long before the client's deadline a long poll is answered at the latest, so that the response arrives in
+     * time.
+     */
     public static final Duration RESPONSE_MARGIN = Duration.ofMillis(500);
 
-    /** The soft size limit of a response. The message that crosses it is the last one included. */
+    /**
+     * The soft limit on the size of a response to a consumer. The message that crosses the limit is still included, as
+     * the last one.
+     */
     public static final int RESPONSE_BYTES_MAX = 8 << 20;
 
     public ConsumeConfig withAutoCreateTopics(boolean appear) {

@@ -10,13 +10,16 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs the {@link EventLoop} on a dedicated thread. Its task queue is bounded implicitly: there is one task per open
- * request (which the listener limits), one per applied batch, and one per result of the entry in flight. A waiting
- * request costs one timer and no CPU time.
+ * Runs the leader's {@link EventLoop} for consumer requests on a dedicated thread. The task queue needs no explicit
+ * bound. It holds one task per open client request (which the network listener limits), one per batch of applied log
+ * entries, and one per completed Raft proposal. A long-polling request costs one timer and no CPU time while it waits.
  */
 public final class ConsumeLoopThread implements EventLoop {
 
-    /** Maximum number of tasks per iteration, so that timers and the end-of-iteration action also run under load. */
+    /**
+     * The maximum number of queued tasks that run in one iteration of the event loop. The limit ensures that timers and
+     * the end-of-iteration callback still run under load.
+     */
     private static final int TASKS_PER_TURN = 1024;
 
     private static final long FOREVER_NANOS = TimeUnit.HOURS.toNanos(1);

@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Tracks each consumer's connection state and number of in-flight messages, across all groups and topics. This decides
- * whether a failed attempt counts: a message is blamed for a consumer's crash only if the consumer held no other. Runs
- * on the event loop.
+ * Tracks each consumer's connection state and its number of unacknowledged messages, across all consumer groups and
+ * topics. This information decides whether a failed delivery counts toward a message's attempt limit. A consumer's
+ * crash counts against a message if it was the only message that the consumer was processing. Runs on the event loop.
  */
 public final class ConsumerCrashTracker {
 
@@ -26,13 +26,22 @@ public final class ConsumerCrashTracker {
 
     private static final class ConsumerState {
         int messages;
-        /** Whether the consumer has polled this leader and has not lost a connection since. */
+        /**
+         * Whether the consumer has sent a receive request to this leader, and has not lost a connection since its
+         * latest one.
+         */
         boolean polling;
         /** The time when the consumer last lost a connection. Responses sent shortly before may not have arrived. */
         Optional<Long> lostNanos = Optional.empty();
-        /** The number of messages that the consumer held when it lost its connection; 0 once it polls again. */
+        /**
+         * The number of unacknowledged messages that the consumer had when it lost its connection. Reset to 0 when it
+         * polls again.
+         */
         int hadMessages;
-        /** The suspected poison message that the consumer is processing, in isolation from other suspects. */
+        /**
+         * The message that this consumer is processing and that is suspected of crashing consumers. A consumer gets
+         * only one suspected message at a time, so that a crash identifies the cause.
+         */
         Optional<UnackedMessage> trial = Optional.empty();
 
         long trialStartNanos;
@@ -44,22 +53,28 @@ public final class ConsumerCrashTracker {
     private long term;
     private long passedMillis;
 
-    /** @param saidGoodbye tests whether a consumer closed in an orderly way, so that no message is to blame */
+    /**
+     * @param saidGoodbye tests whether a consumer shut down cleanly, in which case none of its messages is suspected of
+     *     having crashed it
+     */
     ConsumerCrashTracker(EventLoop loop, Predicate<String> saidGoodbye) {
         this.loop = loop;
         this.saidGoodbye = saidGoodbye;
     }
 
     /**
-     * Resets the tracker for a new leader term. Connections that ended earlier are irrelevant, because they carried
-     * none of this leader's responses.
+     * Forgets all consumers when this replica becomes the leader in a new Raft term. Earlier disconnections do not
+     * matter, because they cannot have lost any response of the new term.
      */
     void startTerm(long newTerm) {
         consumers.clear();
         term = newTerm;
     }
 
-    /** Returns whether this leader granted the lease, so that its expiry time is based on this leader's clock. */
+    /**
+     * Returns whether the lease was granted in the current Raft term. If so, its expiry time is based on this replica's
+     * clock and not on an earlier leader's.
+     */
     boolean isOfThisTerm(Lease lease) {
         return lease.handleNonce() >>> Integer.SIZE == term;
     }
@@ -101,7 +116,10 @@ public final class ConsumerCrashTracker {
         consumer.lostNanos = Optional.of(loop.nanoTime());
     }
 
-    /** Returns the time since the consumer lost a connection; empty if it has not, or has polled since. */
+    /**
+     * Returns the time since the consumer lost a connection. Returns empty if it has lost none, or if it has polled for
+     * messages since.
+     */
     Optional<Duration> disconnectedFor(String clientId) {
         return Optional.ofNullable(consumers.get(clientId))
                 .filter(consumer -> !consumer.polling)
@@ -110,8 +128,9 @@ public final class ConsumerCrashTracker {
     }
 
     /**
-     * Removes terminated consumers that hold no messages. Call it periodically. Removal is delayed, because a consumer
-     * appears to hold nothing while its subscription is being reopened.
+     * Forgets consumers that disconnected a while ago and have no unacknowledged messages. Call it periodically.
+     * Consumers are not forgotten immediately, because their message count is briefly 0 while their consumer group's
+     * delivery state is being reloaded.
      */
     public void forgetEnded() {
         long nowNanos = loop.nanoTime();
@@ -142,7 +161,10 @@ public final class ConsumerCrashTracker {
         consumer.trialStartNanos = loop.nanoTime();
     }
 
-    /** Records that the consumer has acknowledged or returned the message, and thus survived it. */
+    /**
+     * Records that the consumer has acknowledged or negatively acknowledged the message, which proves that the message
+     * did not crash it.
+     */
     void survived(String clientId, UnackedMessage message) {
         ConsumerState consumer = consumer(clientId);
         if (consumer.trial.filter(message::equals).isPresent()) {
@@ -152,7 +174,10 @@ public final class ConsumerCrashTracker {
 
     // ---- attempt outcomes ----
 
-    /** Classifies an attempt whose lease has expired. */
+    /**
+     * Determines why a delivered message was not acknowledged before its lease expired: the response was lost, the
+     * consumer was too slow, or the consumer terminated.
+     */
     DeliveryFailureKind onExpiry(UnackedMessage message) {
         ConsumerState consumer = consumer(message.lease.clientId());
         boolean reconnected = consumer.lostNanos
@@ -164,7 +189,10 @@ public final class ConsumerCrashTracker {
                 : consumer.polling ? DeliveryFailureKind.TIME_OVER : onTermination(message);
     }
 
-    /** Classifies an attempt whose consumer has terminated, possibly because of this message. */
+    /**
+     * Classifies a failed delivery whose consumer terminated without acknowledging the message. The result says whether
+     * this message probably crashed the consumer.
+     */
     DeliveryFailureKind onTermination(UnackedMessage message) {
         String clientId = message.lease.clientId();
         ConsumerState consumer = consumer(clientId);
@@ -177,12 +205,18 @@ public final class ConsumerCrashTracker {
         return alone || tried ? DeliveryFailureKind.CONSUMER_ENDED : DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL;
     }
 
-    /** Advances the clock by which leases expire. Used by tests of applications. */
+    /**
+     * Moves forward the monotonic clock that is used for lease expiry, so that application tests need not wait for
+     * redeliveries.
+     */
     public void skipTime(Duration time) {
         passedMillis += time.toMillis();
     }
 
-    /** Returns the monotonic time by which leases expire. Setting the wall clock does not change it. */
+    /**
+     * Returns the current time in milliseconds on the monotonic clock that is used for lease expiry. Changes of the
+     * wall clock do not affect it.
+     */
     long steadyMillis() {
         return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime()) + passedMillis;
     }

@@ -1,25 +1,31 @@
 package io.argosy.broker.leader.leases;
 
 /**
- * The ways in which a delivery attempt ends without an acknowledgement. Only some count towards the maximum number of
- * attempts, after which the message is dead-lettered.
+ * The ways in which a delivery attempt can end without an acknowledgement. Only those marked {@code true} count toward
+ * the maximum number of attempts, after which the message is moved to the dead-letter queue.
  */
 enum DeliveryFailureKind {
     REFUSED(true),
-    /** A simple consumer is alive, and did not acknowledge the message within its invisible duration. */
+    /**
+     * A RocketMQ SimpleConsumer is still alive, but did not acknowledge the message within the visibility timeout that
+     * it requested.
+     */
     TIME_OVER(true),
     /**
-     * The consumer terminated, probably because of this message: it held no other message, or this one was already a
-     * suspected poison message.
+     * The consumer terminated, probably because of this message: it was processing no other message, or this message
+     * was already suspected of crashing consumers.
      */
     CONSUMER_ENDED(true),
-    /** The consumer terminated while it held several messages, any of which may be the cause. */
+    /**
+     * The consumer terminated while it was processing several messages, so it is unknown whether this one was the
+     * cause.
+     */
     CONSUMER_ENDED_WITH_SEVERAL(false),
-    /** The consumer closed in an orderly way. */
+    /** The consumer shut down cleanly before it acknowledged the message. */
     TAKEN_BACK(false),
     /**
-     * The consumer is alive, and may never have received the message. Every expiry at a live push consumer has this
-     * outcome.
+     * The consumer is alive but may never have received the message, because the response may have been lost. This is
+     * assumed whenever the lease of a live push consumer expires.
      */
     ANSWER_LOST(false);
 

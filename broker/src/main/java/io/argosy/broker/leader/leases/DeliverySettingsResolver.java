@@ -9,13 +9,13 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Resolves the delivery settings of a consumer group from its own settings, the defaults and the feature level.
- * Thread-safe.
+ * Resolves the delivery settings of a consumer group from the group's own settings, the defaults and the cluster's
+ * feature level. Thread-safe.
  *
- * @param deadLetters whether the feature level has dead-letter queues
+ * @param deadLetters whether the feature level supports dead-letter queues
  * @param filtersKept whether the feature level allows consumers' filters to be replicated
- * @param backoff whether a consumer group may back off when all its messages fail
- * @param ackTimeouts whether the feature level has acknowledgement timeouts and renewable leases
+ * @param backoff whether delivery to a consumer group may be slowed down when all its messages fail
+ * @param ackTimeouts whether the feature level supports acknowledgement timeouts and renewable leases
  */
 public record DeliverySettingsResolver(
         ConsumerGroupTable applied,
@@ -30,24 +30,33 @@ public record DeliverySettingsResolver(
     }
 
     /**
-     * Returns whether the feature level has lease renewal and late acknowledgements, so that any future leader supports
-     * them too.
+     * Returns whether the cluster's feature level allows consumers to extend the lease on a message, and to acknowledge
+     * a message after its lease has expired. If so, any future leader supports both too.
      */
     public boolean hasAckTimeouts() {
         return ackTimeouts.getAsBoolean();
     }
 
-    /** Returns the duration of the lease of a push consumer that does not renew it. */
+    /**
+     * Returns how long a push consumer has to acknowledge a message before it is redelivered. This applies only to
+     * consumers that do not renew their leases.
+     */
     public Duration ackTimeout(String group, boolean fifo) {
         return applied.ackTimeout(group, fifo);
     }
 
-    /** Returns whether filters still apply after their last consumer has left. All replicas must support this. */
+    /**
+     * Returns whether a message filter stays in effect for a while after the last consumer that uses it has left. This
+     * is enabled only when all replicas support it.
+     */
     public boolean filtersAreKept() {
         return filtersKept.getAsBoolean();
     }
 
-    /** Returns how long a filter still applies after its last consumer has left. */
+    /**
+     * Returns how long a consumer group keeps the messages that match a filter after the last consumer with that filter
+     * has left.
+     */
     Duration keepFilters(String group) {
         return applied.settings(group).keepFilters().orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT);
     }
@@ -57,15 +66,19 @@ public record DeliverySettingsResolver(
         return limitsAttempts() && attempt >= applied.settings(group).effectiveAttempts();
     }
 
-    /** Returns whether the group backs off when all its messages fail. See {@link FailingConsumerBackoff}. */
+    /**
+     * Returns whether the broker slows down delivery to the consumer group when its consumers fail on every message.
+     * See {@link FailingConsumerBackoff}.
+     */
     boolean backsOff(String group) {
         return backoff.getAsBoolean() && applied.settings(group).waitsIfAllFail();
     }
 
     /**
-     * Returns how long a message stays invisible after a push consumer's negative acknowledgement.
+     * Returns the delay before a message is redelivered after a push consumer's negative acknowledgement.
      *
-     * @param node whether this is the Node.js client, which sends a number of seconds as milliseconds
+     * @param node whether the client is RocketMQ's Node.js client. It requests far too short a delay because it
+     *     confuses seconds with milliseconds, so the consumer group's retry delay is always enforced for it.
      */
     public long delayMillis(String group, int attempt, long askedMillis, boolean node) {
         ConsumerGroupSettings own = applied.settings(group);
@@ -77,12 +90,18 @@ public record DeliverySettingsResolver(
         return Math.max(askedMillis, delay.toMillis());
     }
 
-    /** Returns whether a new group skips the messages that a topic already has. */
+    /**
+     * Returns whether the consumer group starts at the end of a topic that it has never read, skipping the existing
+     * messages.
+     */
     public boolean startsAtLatest(String group) {
         return applied.settings(group).startsAtTheEnd();
     }
 
-    /** Returns the group's current pause, during which it receives no messages. */
+    /**
+     * Returns the details of the pause if an operator has paused delivery to the consumer group and the pause has not
+     * ended yet.
+     */
     public Optional<Pause> pause(String group, long nowMillis) {
         return applied.settings(group).pause().filter(pause -> nowMillis < pause.untilMillis());
     }

@@ -11,47 +11,53 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Slows delivery to a subscription whose consumers fail on every message (docs/adr/0025). Runs on the event loop,
- * except for {@link #status}. The state is not replicated.
+ * Slows down the delivery of one topic to a consumer group whose consumers fail on every message (docs/adr/0025). Runs
+ * on the event loop, except for {@link #status}. The state is not replicated.
  *
  * <p>The backoff starts once {@link #MESSAGES_MIN} messages have failed and none has succeeded for
- * {@link #FAILING_MILLIS}. The group then receives only an occasional message, called a trial, to test whether it has
- * recovered. Failures do not count as attempts. The backoff ends with the first acknowledgement, or when an operator
- * disables it.
+ * {@link #FAILING_MILLIS}. The group then receives only an occasional test message (a trial), which shows whether it
+ * has recovered. Failures during the backoff do not count toward a message's attempt limit. The backoff ends with the
+ * first acknowledgement, or when an operator disables it.
  */
 public final class FailingConsumerBackoff {
 
     private static final Logger log = LoggerFactory.getLogger(FailingConsumerBackoff.class);
 
-    /** The number of distinct messages that must fail, so that a few poison messages never stop a group. */
+    /**
+     * The number of distinct messages that must fail, without a success in between, before delivery to a consumer group
+     * is slowed down. This keeps a few poison messages from stalling the whole group.
+     */
     private static final int MESSAGES_MIN = 5;
 
-    /** The time from the first failure until the backoff can start. */
+    /**
+     * How long a consumer group must fail on every message, counted from the first failure, before delivery to it is
+     * slowed down.
+     */
     private static final long FAILING_MILLIS = 30_000;
 
     /**
-     * The interval between trials: the single messages that are delivered during a backoff to test whether the
-     * consumers have recovered.
+     * While delivery to a failing consumer group is slowed down, the group gets one message per this interval, to test
+     * whether its consumers have recovered.
      */
     public static final long TRIAL_MILLIS = 10_000;
 
     /**
-     * How long the next test delivery of a backoff is reserved for consumers that have not had one yet, so that
-     * consumers take turns.
+     * A failing consumer group gets only an occasional test message. For this long, the next one is offered only to
+     * consumers that have not had one yet, so that the consumers take turns.
      */
     private static final long KEPT_MILLIS = 1_000;
 
     private static final int ROUND_MAX = 256;
 
     /**
-     * Limits the new messages that a backoff delivers as tests once the group is at its in-flight limit, because each
-     * takes memory. One more is allowed whenever the duration of the failure has grown by 1/100. That is under 700
-     * messages in three days, and 1,200 in a year.
+     * Limits how fast test messages accumulate for a failing consumer group that is already at its limit of
+     * unacknowledged messages. Each new test message takes memory, so the wait before the next one is the duration of
+     * the outage so far divided by this number. That allows under 700 messages in three days, and 1,200 in a year.
      */
     private static final int NEW_TRIAL_PARTS = 100;
 
     /**
-     * An active backoff.
+     * The status of a consumer group whose delivery is slowed down because all its messages fail.
      *
      * @param sinceMillis the time of the first failure, in epoch milliseconds
      * @param rejected whether the last failure was a negative acknowledgement, as opposed to a timeout
@@ -70,8 +76,8 @@ public final class FailingConsumerBackoff {
     private final Set<FailedMessage> failed = new HashSet<>();
 
     /**
-     * The consumers that have already had a test delivery in the current rotation. Consumers take turns, so that one
-     * broken consumer does not get all tests.
+     * The consumers that have recently been sent a message to test whether the failing group has recovered. Consumers
+     * take turns, so that one broken consumer does not get all test messages.
      */
     private final Set<String> round = new HashSet<>();
 
@@ -92,7 +98,10 @@ public final class FailingConsumerBackoff {
         this.clock = clock;
     }
 
-    /** Records a failed delivery attempt, of a kind that normally counts towards the attempt limit. */
+    /**
+     * Records that a consumer failed to process a message. Call this only for failures that would normally count toward
+     * the message's limit of delivery attempts.
+     */
     void failed(int queueId, long offset, DeliveryFailureKind end) {
         if (failed.isEmpty()) {
             firstMillis = steadyMillis.getAsLong();
@@ -112,7 +121,10 @@ public final class FailingConsumerBackoff {
         }
     }
 
-    /** Starts or ends the backoff if that is due, and returns whether it is active. */
+    /**
+     * Returns whether delivery to the consumer group is currently slowed down. As a side effect, starts the backoff if
+     * messages have been failing for long enough, and ends it if the group's settings disable it.
+     */
     public boolean isActive() {
         if (failed.size() < MESSAGES_MIN) {
             return false;
@@ -145,7 +157,10 @@ public final class FailingConsumerBackoff {
         }
     }
 
-    /** Returns the backoff as of the last call of {@link #isActive}. Thread-safe. */
+    /**
+     * Returns the backoff status as of the last call of {@link #isActive}, or empty if delivery is not slowed down.
+     * Thread-safe.
+     */
     public Optional<BackoffStatus> status() {
         return waiting;
     }
@@ -161,15 +176,16 @@ public final class FailingConsumerBackoff {
     }
 
     /**
-     * Returns whether the backoff's next test delivery may use a new message, even if that exceeds the group's
-     * in-flight limit.
+     * Returns whether the next message that tests the failing consumer group may be one that was never delivered, even
+     * if the group is already at its limit of unacknowledged messages.
      */
     boolean mayHoldOneMore() {
         return steadyMillis.getAsLong() >= nextNewMillis;
     }
 
     /**
-     * Records that a consumer gets a test delivery during the backoff.
+     * Records that a consumer was given a message to test whether the failing group has recovered, and schedules the
+     * next such test.
      *
      * @param isNew whether the message is delivered for the first time
      */
@@ -187,14 +203,17 @@ public final class FailingConsumerBackoff {
     }
 
     /**
-     * Records that a selected message never reached its consumer. If it was a test delivery of the backoff, the next
-     * test is due immediately.
+     * Records that a message that was selected for delivery was not sent after all. If it was meant to test whether the
+     * failing consumer group has recovered, the next test may start immediately.
      */
     void trialUnused() {
         nextTrialMillis = Math.min(nextTrialMillis, steadyMillis.getAsLong() - KEPT_MILLIS);
     }
 
-    /** Returns the time until the backoff's next test delivery; zero or negative if it is due. */
+    /**
+     * Returns the time until the failing consumer group may get its next test message; zero or negative if it may get
+     * one now.
+     */
     long untilTrialMillis() {
         return nextTrialMillis - steadyMillis.getAsLong();
     }

@@ -19,14 +19,15 @@ import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
- * Enforces the delivery order within the message groups of one queue. A message group is blocked while one of its
- * messages is leased or in a retry delay. Once it is free, its lowest offsets are delivered next. Runs on the event
- * loop.
+ * Enforces in-order delivery within each message group (the messages with the same ordering key) of one queue. A
+ * message group is blocked while one of its messages is with a consumer or in a retry delay. Once the group is
+ * unblocked, its lowest offsets are delivered next. Runs on the event loop.
  *
- * <p>The queue is scanned once, up to {@link #end}, and only as far as needed to find free groups. Each group keeps a
- * small window of its next pending offsets. The others are counted, and scanned again when the window is used up. A
- * blocked group thus takes constant memory and does not delay other groups. For each pending offset of a group below
- * the end:
+ * <p>The queue's index is scanned for message groups once, up to {@link #end}, and only as far as needed to find
+ * unblocked groups. Each group keeps only its next few undelivered offsets in memory (field {@code window}). Its other
+ * messages are only counted (field {@code later}), and are found by a rescan from offset {@code more} when those
+ * offsets are used up. A blocked group thus takes constant memory and does not delay other groups. For each undelivered
+ * offset of a group below {@code end}:
  * <pre>
  * offset &lt; more:   the offset is in the window
  * offset >= more:  the offset is counted in later; later can be too high, never too low
@@ -34,38 +35,59 @@ import java.util.function.LongPredicate;
  */
 final class FifoDeliveryScheduler {
 
-    /** The initial number of pending offsets that are kept in memory for each message group. */
+    /**
+     * The number of undelivered offsets that are initially kept in memory for each message group (ordering key).
+     * Further offsets are looked up later in the queue's index.
+     */
     static final int WINDOW = 32;
 
     /**
-     * The number of pending offsets kept in memory for a message group after a rescan, if memory allows. It equals the
-     * most messages that fit in one response.
+     * The maximum number of undelivered offsets that are kept in memory for one message group (ordering key) when its
+     * offsets are refilled from the queue's index. It equals the most messages that fit in one response.
      */
     static final int WINDOW_MAX = 1024;
 
-    /** Scanning pauses once this many message groups are known to be ready for delivery. */
+    /**
+     * The search of the queue for deliverable messages pauses once this many message groups (ordering keys) are known
+     * to have a message ready.
+     */
     private static final int FREE_ENOUGH = 1024;
 
-    /** The number of message groups that a queue can always track, even if the shared memory is exhausted. */
+    /**
+     * The number of message groups (ordering keys) that can always be tracked per queue, even if the leader's memory
+     * limit for such tracking is reached.
+     */
     static final int KNOWN_ALWAYS = 64;
 
-    /** Maximum number of messages in one scan. */
+    /**
+     * The maximum number of messages whose message group (ordering key) is looked up in one read of the queue's index.
+     */
     private static final int SCAN_MESSAGES = 4096;
 
-    /** The heap used per message group, excluding its array of pending offsets. */
+    /**
+     * The estimated heap bytes for tracking one message group (ordering key), excluding the array of its undelivered
+     * offsets.
+     */
     private static final int GROUP_BYTES = 144;
 
     private static final int OUT_BYTES = 64;
     private static final long[] NONE = {};
 
-    /** The range of offsets to scan for message groups. */
+    /**
+     * A range of queue offsets for which the message group (ordering key) of each message must be looked up in the
+     * index.
+     */
     record ScanRange(long from, long limit) {}
 
-    /** The pending messages with one message group hash, or a single message without a message group. */
+    /**
+     * The messages of one message group (ordering key) that await delivery. Groups are identified by the hash of their
+     * key. A message without a key gets an instance of its own.
+     */
     final class PendingGroup {
         private final int hash;
         /**
-         * The pending offsets in ascending order, at the indexes from head to tail - 1. Some may no longer be pending.
+         * The next offsets to deliver for this message group, in ascending order, at array indexes {@code head} to
+         * {@code tail - 1}. Offsets are removed lazily, so some may already be acknowledged or in flight.
          */
         private long[] window = NONE;
 
@@ -85,7 +107,7 @@ final class FifoDeliveryScheduler {
             return tail - head;
         }
 
-        /** Returns up to {@code max} of the lowest pending offsets. */
+        /** Returns the lowest offsets of this message group that await delivery, at most {@code max} of them. */
         List<Long> next(int max) {
             List<Long> next = new ArrayList<>();
             for (int i = head; i < tail && next.size() < max; i++) {
@@ -149,23 +171,32 @@ final class FifoDeliveryScheduler {
     private final LongPredicate acked;
     private final MemoryCharge memory;
     private final Map<Integer, PendingGroup> byHash = new HashMap<>();
-    /** The messages that are leased or in a retry delay, and thus block their groups. */
+    /**
+     * The messages that are with a consumer or in a retry delay, by offset. Each maps to its message group (ordering
+     * key), whose later messages it blocks.
+     */
     private final NavigableMap<Long, PendingGroup> out = new TreeMap<>();
     /**
-     * The in-flight messages whose message group is not known yet. Nothing is delivered until they are scanned, because
-     * they could block any group.
+     * The offsets of in-flight messages whose message group (ordering key) has not been looked up yet. Nothing is
+     * delivered until it has been, because such a message could block any group.
      */
     private final NavigableSet<Long> unknown = new TreeSet<>();
 
     private final Deque<PendingGroup> free = new ArrayDeque<>();
-    /** The message groups that have more pending messages but no offsets left in memory, so that they need a rescan. */
+    /**
+     * The message groups (ordering keys) whose in-memory list of next offsets is used up although they have more
+     * undelivered messages. The queue's index must be read again to refill those lists.
+     */
     private final Set<PendingGroup> drained = new LinkedHashSet<>();
 
     private int known;
     private long end;
     private Optional<ScanRange> scan = Optional.empty();
     private boolean rescanned;
-    /** Whether the scan in progress began before {@link #reset}, so that its result must be ignored. */
+    /**
+     * Whether the index lookup in progress began before the last {@link #reset}, in which case its result must be
+     * ignored.
+     */
     private boolean scanIsStale;
 
     private long windowBytes;
@@ -176,7 +207,10 @@ final class FifoDeliveryScheduler {
         this.memory = memory;
     }
 
-    /** Returns the offset below which every message was scanned at least once. */
+    /**
+     * Returns the offset up to which the message group (ordering key) of every message has been looked up at least
+     * once.
+     */
     long end() {
         return end;
     }
@@ -191,15 +225,18 @@ final class FifoDeliveryScheduler {
 
     // ---- scanning ----
 
-    /** Returns whether a scan below the limit is needed. */
+    /**
+     * Returns whether the queue's index must be read to find the message groups (ordering keys) of more messages below
+     * offset {@code limit}.
+     */
     boolean needsScan(long limit) {
         return scan.isEmpty()
                 && (!unknown.isEmpty() || !drained.isEmpty() || (end < limit && free.size() < FREE_ENOUGH));
     }
 
     /**
-     * Advances the scan position to the offset without reading the messages in between, which may be millions. They
-     * must all be acknowledged.
+     * Moves the search for deliverable messages forward to the offset, without looking at the messages in between,
+     * which may be millions. The caller must ensure that they are all acknowledged.
      */
     void skipTo(long offset) {
         if (scan.isEmpty()) {
@@ -207,16 +244,18 @@ final class FifoDeliveryScheduler {
         }
     }
 
-    /** Returns whether there is memory for more groups. */
+    /** Returns whether there is enough memory to track more message groups (ordering keys). */
     boolean hasMemory() {
         return known < KNOWN_ALWAYS || !memory.isFull();
     }
 
     /**
-     * Starts a scan if one is needed, and returns its range. {@link #scanned} completes the scan.
+     * Decides whether the message groups (ordering keys) of more messages must be looked up in the queue's index. If
+     * so, returns the offset range to look up; the caller passes the result to {@link #scanned}.
      *
      * @param base the offset below which all messages are acknowledged
-     * @param further whether to scan although enough groups are free, because a consumer accepts none of them
+     * @param further whether to look further even though enough groups are ready for delivery, because a consumer's
+     *     filter matches none of them
      */
     Optional<ScanRange> scan(long base, long limit, boolean further) {
         if (scan.isPresent()) {
@@ -241,9 +280,9 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Applies the result of a scan.
+     * Adds the messages that an index lookup has found to their message groups (ordering keys).
      *
-     * @param first the offset of the first hash; the messages before it are finished
+     * @param first the offset of the message that the first hash belongs to; earlier messages need no delivery
      * @param hashes the message group hashes of consecutive messages; 0 for a message without a group
      */
     void scanned(long first, List<Integer> hashes) {
@@ -287,8 +326,8 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Discards the known message groups and scans again from the lowest unacknowledged offset. This is needed when
-     * messages that no filter matched become deliverable again.
+     * Forgets all message groups (ordering keys), so that the queue is searched again from its lowest unacknowledged
+     * offset. This is needed when a new consumer filter may match messages that were passed over before.
      */
     void reset(long base) {
         unknown.addAll(out.keySet());
@@ -335,10 +374,11 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Adds an offset that a rescan has found to its message group's in-memory offsets.
+     * Refills a message group's in-memory list of next offsets with one offset that a repeated read of the queue's
+     * index has found.
      *
-     * @param from the start of the rescan. A group whose in-memory offsets end before it is skipped, because messages
-     *     in between would be missed.
+     * @param from the offset at which that read started. If the group's list ends before this offset, nothing is added,
+     *     because messages in between could be missed.
      */
     private void foundAgain(int hash, long offset, long from, int windowMax) {
         PendingGroup group = byHash.get(hash);
@@ -356,7 +396,8 @@ final class FifoDeliveryScheduler {
     // ---- delivery ----
 
     /**
-     * Returns whether the message groups of all in-flight messages are known. Nothing may be delivered until they are.
+     * Returns whether the message group (ordering key) of every in-flight message is known. Until then nothing may be
+     * delivered, because it is unknown which groups are blocked.
      */
     boolean knowsBlockers() {
         return unknown.isEmpty();
@@ -377,8 +418,8 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Removes and returns the next message group that is ready for delivery. The caller must take a message from it or
-     * put it back.
+     * Removes and returns the next message group (ordering key) that has a message ready for delivery. The caller must
+     * either deliver a message from the group or return it with {@code putBack}.
      */
     Optional<PendingGroup> pollFree() {
         if (!hasFree()) {
@@ -390,8 +431,8 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Chooses the unblocked message group whose first message is the newest that passes the test. Moves that group to
-     * the front of the delivery order, and returns the message's offset.
+     * Finds the newest message that is next in line in an unblocked message group (ordering key) and whose offset
+     * passes the predicate. Makes that group the next one to be delivered, and returns the message's offset.
      */
     OptionalLong newestFirst(LongPredicate such) {
         Optional<PendingGroup> newest = free.stream()
@@ -406,7 +447,10 @@ final class FifoDeliveryScheduler {
         return OptionalLong.of(group.window[group.head]);
     }
 
-    /** Returns unused groups from {@link #pollFree} to the free list. */
+    /**
+     * Puts message groups back in line for delivery after the caller took them with {@link #pollFree} but delivered
+     * nothing from them.
+     */
     void putBack(List<PendingGroup> groups) {
         groups.forEach(this::list);
     }
@@ -422,7 +466,10 @@ final class FifoDeliveryScheduler {
         }
     }
 
-    /** Records the delivery of a message that {@link PendingGroup#next} returned. */
+    /**
+     * Records that a message was handed to a consumer, which blocks the rest of its message group (ordering key). The
+     * offset must come from {@link PendingGroup#next}.
+     */
     void take(PendingGroup group, long offset) {
         group.remove(offset);
         give(group, offset);
@@ -435,7 +482,10 @@ final class FifoDeliveryScheduler {
         memory.take(OUT_BYTES);
     }
 
-    /** Returns the lowest other offset that blocks the message group. */
+    /**
+     * Returns the lowest offset, other than {@code offset}, of an in-flight message that blocks the message group
+     * (ordering key) with this hash.
+     */
     OptionalLong otherBlocker(long offset, int hash) {
         PendingGroup group = byHash.get(hash);
         return group == null || group.out == 0
@@ -447,14 +497,20 @@ final class FifoDeliveryScheduler {
                         .findFirst();
     }
 
-    /** Records that a message is leased or in a retry delay, and thus blocks its group. */
+    /**
+     * Records that a message is with a consumer or in a retry delay, so that later messages with the same ordering key
+     * must wait.
+     */
     void block(long offset) {
         if (!out.containsKey(offset) && unknown.add(offset)) {
             memory.take(OUT_BYTES);
         }
     }
 
-    /** Records that a message can be redelivered and no longer blocks its group. */
+    /**
+     * Records that an in-flight message is ready for redelivery, so that its message group (ordering key) can be
+     * delivered again, starting with this message.
+     */
     void unblock(long offset) {
         PendingGroup group = out.remove(offset);
         if (group != null) {
@@ -467,15 +523,16 @@ final class FifoDeliveryScheduler {
             }
             reclassify(group);
         } else if (unknown.remove(offset)) {
-            // Only the memory needs releasing: if an earlier scan found the message, its message group still lists it
-            // as pending.
+            // The message was in flight with an unknown ordering key. Only release its memory: if an earlier index
+            // lookup found the message, it is still in its group's list of offsets to deliver.
             memory.release(OUT_BYTES);
         }
     }
 
     /**
-     * Records that the messages from {@code first} to {@code limit - 1} are finished. They are removed lazily from the
-     * message groups' pending offsets.
+     * Records that the messages at offsets {@code first} to {@code limit - 1} are acknowledged or deleted, so that they
+     * no longer block later messages with the same ordering key. They are removed lazily from the lists of offsets to
+     * deliver.
      */
     void done(long first, long limit) {
         NavigableMap<Long, PendingGroup> over = out.subMap(first, true, limit, false);
@@ -493,8 +550,8 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Updates a message group's status after a change: it becomes ready for delivery, needs a rescan, or is removed
-     * because it has no messages.
+     * Updates the status of a message group (ordering key) after its messages have changed. The group is queued for
+     * delivery, is marked as needing more offsets from the queue's index, or is forgotten if it has no messages left.
      */
     private void reclassify(PendingGroup group) {
         group.prune();

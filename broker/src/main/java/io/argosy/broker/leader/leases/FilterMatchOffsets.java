@@ -7,15 +7,16 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The offsets in one queue that match a filter, up to the scanned {@link #end}. Acknowledged offsets are dropped to
- * save memory. If no consumer uses the filter any more, offsets are dropped as soon as they have been evaluated. Used
- * on the event loop only.
+ * The offsets of the messages in one queue that match one consumer filter, as far as the queue has been scanned
+ * ({@link #end}). Acknowledged offsets are dropped to save memory. If no connected consumer uses the filter, its
+ * matches only serve to decide which messages may be skipped, and are dropped once that is decided. Used on the event
+ * loop only.
  */
 final class FilterMatchOffsets {
 
     final MessageFilter filter;
 
-    /** Whether a scan is in progress. */
+    /** Whether a worker thread is currently searching the queue for more messages that match this filter. */
     boolean scanning;
 
     private final MemoryCharge memory;
@@ -24,7 +25,10 @@ final class FilterMatchOffsets {
     private boolean dropped;
     private long begin;
     private long end;
-    /** The offset below which all matches were delivered at least once. Their leases track them from then on. */
+    /**
+     * The offset below which every message that matches the filter has been delivered at least once. Redeliveries of
+     * those messages are tracked elsewhere, in the lease table.
+     */
     private long cursor;
 
     FilterMatchOffsets(MessageFilter filter, long begin, MemoryCharge memory) {
@@ -56,14 +60,20 @@ final class FilterMatchOffsets {
         cursor = offset + 1;
     }
 
-    /** Returns the lowest matching offset at or after {@code from}, or the limit if there is none. */
+    /**
+     * Returns the lowest offset at or after {@code from} whose message matches the filter, or {@code limit} if there is
+     * no such offset below {@code limit}.
+     */
     long nextMatch(long from, long limit) {
         return from < begin || filter.isAll()
                 ? Math.min(from, limit)
                 : Math.min(wanted.next(from).orElse(limit), limit);
     }
 
-    /** Returns the highest undelivered match below the limit. Uses binary search, because there may be millions. */
+    /**
+     * Returns the highest offset below {@code limit} whose message matches the filter and was never delivered. Uses
+     * binary search, because there may be millions of matches.
+     */
     OptionalLong newestUntouched(QueueProgress progress, long limit) {
         OptionalLong newest = OptionalLong.empty();
         long low = Math.max(cursor, progress.next());
@@ -93,11 +103,14 @@ final class FilterMatchOffsets {
         }
     }
 
-    /** Drops the acknowledged matches, so that they take no memory while an earlier message blocks the queue. */
+    /**
+     * Forgets the leading matching offsets that are already acknowledged. This frees their memory even while an earlier
+     * message that does not match this filter is still unacknowledged.
+     */
     void forgetDone(QueueProgress progress) {
         forgetBelow(progress.base());
         if (!filter.isAll()) {
-            // Acknowledged messages need no scan.
+            // Move the scan position past acknowledged messages, which need not be tested against the filter.
             end = progress.nextUnacked(end);
         }
         long first = lowest();
@@ -111,12 +124,15 @@ final class FilterMatchOffsets {
         }
     }
 
-    /** Returns the lowest matching offset that is still held in memory. */
+    /**
+     * Returns the lowest offset that matches the filter and has not been forgotten yet, or the end of the scanned range
+     * if there is none.
+     */
     long lowest() {
         return wanted.next(begin).orElse(end);
     }
 
-    /** Drops the matches below the offset, which are evaluated or acknowledged. */
+    /** Forgets the matching offsets below {@code offset}, to free their memory once they are no longer needed. */
     void forgetBelow(long offset) {
         if (offset <= begin) {
             return;
@@ -128,7 +144,10 @@ final class FilterMatchOffsets {
         count();
     }
 
-    /** Releases the matches of a filter that no client uses any more. A scan may still be in progress. */
+    /**
+     * Frees the memory of all matching offsets, because no client uses the filter any more. The result of a scan that
+     * is still running will be ignored.
+     */
     void drop() {
         dropped = true;
         wanted.removeBelow(Long.MAX_VALUE);

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one subscription's {@link FilterScanner} scans on the workers, and determines which filters the group's consumers use.
- * Runs on the event loop.
+ * Determines which message filters the consumers of one consumer group use for one topic, and runs the
+ * {@link FilterScanner} searches for matching messages on worker threads. Runs on the event loop.
  */
 final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment {
 
@@ -30,8 +30,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     private static final long BYTES_MAX = 4 << 20;
     private static final long FILTER_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
     /**
-     * The interval at which filters are evaluated again. No event reports a change, because a client may just stop
-     * responding.
+     * How often the backlog is checked again against the consumer group's current message filters. This is polled
+     * because the set of filters can change without any event, for example when a client stops responding.
      */
     private static final long REEVALUATE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -43,7 +43,10 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     private final String group;
     private final TopicView topic;
     private Optional<LeaderSubscriptions.ActiveSubscription> room = Optional.empty();
-    /** The group's filters; empty while those of some live client are unknown. */
+    /**
+     * The message filters that currently apply to the consumer group; empty while the filter of some live client is
+     * unknown.
+     */
     private Optional<SubscriptionFilters.ActiveFilters> activeFilters = Optional.empty();
 
     private Set<MessageFilter> asked = Set.of();
@@ -71,8 +74,9 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     @Override
     public Optional<SubscriptionFilters.ActiveFilters> activeFilters(Collection<MessageFilter> askedNow) {
         if (group.startsWith(ResourceNames.REDRIVE_PREFIX)) {
-            // Report no filters for a redrive's internal group, so that nothing is skipped. Messages that this
-            // redrive's filter excludes must remain for the next redrive.
+            // This is the internal consumer group that tracks the re-publishing (redrive) of dead-letter messages.
+            // Report no filters, so that no message is skipped: those that one redrive's filter excludes must remain
+            // for later redrives.
             return Optional.empty();
         }
         reevaluateSoon();
@@ -90,8 +94,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     /**
-     * Schedules another evaluation of the filters. Evaluations stop once there is no backlog, because
-     * {@link #activeFilters}, which schedules them, is then no longer called.
+     * Schedules another check of the backlog against the consumer group's message filters. Each check schedules the
+     * next through {@link #activeFilters}, so the checks stop when there is no backlog left.
      */
     private void reevaluateSoon() {
         if (!scheduled) {

@@ -12,9 +12,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans queues for messages that match a filter, on the worker threads. For a tag filter it uses the hashes in the
- * index and reads only likely matches; for an SQL filter it reads every message. Each scan is bounded and reports where
- * it stopped.
+ * Scans queues for messages that match a consumer's filter, on the worker threads. For a tag filter, it uses the tag
+ * hashes in the queue index and reads only the likely matches. For an SQL filter, it reads every message. Each scan
+ * does a bounded amount of work and reports where it stopped.
  */
 public record FilterScanner(QueueMessageSource queueMessages, Executor workers) {
 
@@ -35,10 +35,11 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
     private record Range(long first, long end) {}
 
     /**
-     * Scans from the offset up to the limit, or until enough messages match. Must be called on a worker.
+     * Searches a queue for messages that match the filter, from offset {@code from} up to {@code limit}. Must be called
+     * on a worker thread.
      *
-     * @param enough the number of matches after which the scan stops
-     * @param bytesMax the total size of matches after which the scan stops
+     * @param enough the number of matches after which the scan stops early
+     * @param bytesMax the total size of matches after which the scan stops early
      */
     public CompletableFuture<ScanResult> scanQueue(
             int topicId, int queueId, MessageFilter filter, long from, long limit, int enough, long bytesMax) {
@@ -50,20 +51,24 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
     }
 
     /**
-     * The message group hashes of consecutive messages.
+     * The hashes of the message groups (ordering keys) of consecutive messages in a queue.
      *
      * @param minOffset the queue's oldest retained offset
-     * @param first the offset of the first hash
+     * @param first the offset of the message that the first hash belongs to
      */
     record GroupHashes(long minOffset, long first, List<Integer> hashes) {}
 
-    /** Reads message group hashes from the index. Must be called on a worker. */
+    /**
+     * Reads the hash of each message's message group (ordering key) from the queue index, for a range of offsets. Must
+     * be called on a worker thread.
+     */
     GroupHashes groups(int topicId, int queueId, long from, long limit) {
         long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
         List<Integer> hashes = new ArrayList<>();
         int maxCount = (int) Math.min(Math.max(0, limit - first), INDEX_MESSAGES);
         long end = queueMessages.groups(topicId, queueId, first, maxCount, (offset, hash) -> hashes.add(hash));
-        // Messages that retention deleted in the meantime are missing at the start.
+        // Compute the first offset backward from the end, because retention may have deleted the first messages of the
+        // range in the meantime.
         return new GroupHashes(queueMessages.minOffset(topicId, queueId), end - hashes.size(), hashes);
     }
 
@@ -80,7 +85,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         private final List<StoredMessage> wanted = new ArrayList<>();
         private final Deque<Range> candidates = new ArrayDeque<>();
         private long start;
-        /** The offset up to which the index was read. All candidates are below it. */
+        /** The offset up to which the queue index has been searched for messages that may match the filter. */
         private long at;
 
         private long readBytes;
@@ -96,8 +101,8 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         }
 
         /**
-         * Continues the scan. This loops instead of chaining futures, because most reads complete immediately from
-         * memory.
+         * Reads messages and tests them against the filter until the scan is complete or must wait for a disk read.
+         * Uses a loop instead of chained futures, because most reads complete immediately from memory.
          */
         void run() {
             while (!result.isDone()) {
@@ -124,8 +129,8 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         }
 
         /**
-         * Continues after an asynchronous read. It reports exceptions itself, because the calling future would swallow
-         * them.
+         * Continues the scan after an asynchronous read of messages. Exceptions are passed to the scan's result
+         * explicitly, because the future that calls this method would swallow them.
          */
         private void resume(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
             try {
@@ -179,7 +184,8 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
             if (messages == null || messages.isEmpty()) {
                 end = Math.min(range.end, Math.max(end, queueMessages.minOffset(topicId, queueId)));
                 if (end == range.first) {
-                    // The message is corrupt and awaits repair, so the filter cannot be evaluated yet.
+                    // The message could not be read although retention has not deleted it, so it is corrupt and awaits
+                    // repair. End the scan before this message.
                     stop(range.first, failure);
                     return;
                 }

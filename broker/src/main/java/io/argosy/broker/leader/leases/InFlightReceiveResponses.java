@@ -4,16 +4,20 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The responses to receive requests that are still being loaded or written, by attempt id.
+ * Tracks the responses to receive requests that are still being loaded or sent, by the attempt ID that the client
+ * reuses when it retries a request.
  *
- * <p>A client that retries a request gets the same leases in a second response. If the first response then fails, its
- * leases must not be undone, because the second one may have arrived. Thread-safe.
+ * <p>A retried request gets the same messages in a second response. If the first response then fails, its messages must
+ * not be made available to other consumers, because the second response may have arrived. Thread-safe.
  */
 public final class InFlightReceiveResponses {
 
     private final Map<Long, LeasedBatch> byAttemptKey = new ConcurrentHashMap<>();
 
-    /** Records a response. It replaces an earlier response to the same attempt id. */
+    /**
+     * Registers a response that is about to be sent. If the client has retried its request, this replaces the response
+     * to the earlier try.
+     */
     public void add(LeasedBatch response) {
         if (response.attemptKey() != 0) {
             byAttemptKey.put(response.attemptKey(), response);
@@ -21,9 +25,10 @@ public final class InFlightReceiveResponses {
     }
 
     /**
-     * Removes a response that was written or has failed.
+     * Unregisters a response that was sent or has failed.
      *
-     * @return whether no other response has carried the same leases, so that they can be undone
+     * @return true if no other response has carried the same messages, so that any unsent ones may be given to other
+     *     consumers
      */
     public boolean remove(LeasedBatch response) {
         boolean newest = response.attemptKey() == 0 || byAttemptKey.remove(response.attemptKey(), response);

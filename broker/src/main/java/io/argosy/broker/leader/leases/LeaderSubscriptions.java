@@ -36,15 +36,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The leader's in-memory consumer state for one Raft term, including changes that are not replicated yet. It has one
- * {@link SubscriptionDispatcher} for each consumer group and topic in use. It is built from the applied state once all
- * entries of earlier terms are applied, and discarded when the term ends. Runs on the event loop.
+ * {@link SubscriptionDispatcher} for each subscription (a consumer group and a topic) in use. It is built from the
+ * replicated state once all log entries of earlier terms are applied, and is discarded when the term ends. Runs on the
+ * event loop.
  */
 public final class LeaderSubscriptions {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderSubscriptions.class);
     private static final long BARRIER_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** The polling interval for conditions whose change triggers no event. */
+    /**
+     * How often waiting receive requests are retried while they are blocked by a condition whose end triggers no event,
+     * such as a paused consumer group or a memory shortage.
+     */
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -52,7 +56,10 @@ public final class LeaderSubscriptions {
     /** A long-polling request that waits for messages. */
     public interface WaitingRequest {
 
-        /** Tries to serve the request, and returns true if it no longer waits. */
+        /**
+         * Tries to deliver messages to this long-polling request. Returns true if the request should be removed from
+         * the wait list, for example because it was served or cancelled.
+         */
         boolean tryAgain();
 
         /** Fails the request, because this replica is no longer the leader. */
@@ -65,14 +72,17 @@ public final class LeaderSubscriptions {
     private enum State {
         FOLLOWING,
         /**
-         * This replica is the leader, and waits until all entries of earlier terms are applied. It then enters
-         * {@link #LEADING}. The end of the term leads back to {@link #FOLLOWING}.
+         * This replica is the leader, but waits until it has applied all log entries of earlier terms before it serves
+         * consumers. It then enters {@link #LEADING}, or returns to {@link #FOLLOWING} if it loses the leadership.
          */
         CONFIRMING,
         LEADING
     }
 
-    /** A request that is deferred until the leadership is confirmed or its subscription is resumed. */
+    /**
+     * A consumer request that must wait, either until a new leader is ready to serve, or until an operation on its
+     * consumer group (such as an offset reset) has finished.
+     */
     private record DeferredRequest(Runnable leading, Runnable notLeader) {}
 
     public record GroupTopicKey(String group, int topicId) {}
@@ -82,7 +92,7 @@ public final class LeaderSubscriptions {
         void accept(ActiveSubscription room, GroupQueueKey queue, long offset, Lease lease, String reason);
     }
 
-    /** A subscription with its long-polling requests and timers. */
+    /** The in-memory delivery state of one consumer group in one topic, with its long-polling requests and timers. */
     public final class ActiveSubscription {
 
         public final GroupTopicKey key;
@@ -97,8 +107,8 @@ public final class LeaderSubscriptions {
         private Optional<EventLoop.Timer> expiry = Optional.empty();
         private long expiryMillis = Long.MAX_VALUE;
         /**
-         * The number of in-flight messages when the last warning about suspended delivery was logged; 0 before the
-         * first.
+         * The number of unacknowledged messages at the time of the last logged warning that delivery to this consumer
+         * group is stalled; 0 if none was logged yet.
          */
         private int fullAt;
 
@@ -120,14 +130,17 @@ public final class LeaderSubscriptions {
         }
 
         /**
-         * Returns whether this state is obsolete, for example after the end of the term, a seek or the topic's
-         * deletion.
+         * Returns whether this in-memory delivery state has been discarded and must no longer be used, for example
+         * after a leader change, an offset reset or the topic's deletion.
          */
         public boolean closed() {
             return closed;
         }
 
-        /** Serves the waiting requests while there are messages, and schedules a timer for the next lease expiry. */
+        /**
+         * Delivers available messages to the long-polling requests of this consumer group, and schedules a timer for
+         * the next time that an unacknowledged message becomes due for redelivery.
+         */
         public void wake() {
             if (closed || !open || serving) {
                 return;
@@ -140,8 +153,8 @@ public final class LeaderSubscriptions {
                 waiters.pollFirst();
             }
             if (subscription.isSelective() || backoff.isActive()) {
-                // Try all waiting requests. A message that the first one cannot get, because of its filter or a
-                // delivery restriction, may suit another.
+                // Try every waiting request, not only the first. A message that the first request cannot get, for
+                // example because of its filter, may suit another.
                 waiters.removeIf(WaitingRequest::tryAgain);
             }
             serving = false;
@@ -149,8 +162,8 @@ public final class LeaderSubscriptions {
         }
 
         /**
-         * Calls {@link #wake} after a test has advanced the clock, and replaces the expiry timer, which would now fire
-         * too late.
+         * Processes the leases that have expired because a test moved the clock forward. Also replaces the timer for
+         * the next lease expiry, which would otherwise fire too late.
          */
         private void wakeAfterTimePassed() {
             expiry.ifPresent(EventLoop.Timer::cancel);
@@ -159,8 +172,8 @@ public final class LeaderSubscriptions {
         }
 
         private void scheduleExpiry() {
-            // A timer for lease expiry is needed in two cases: requests are waiting for messages, or an expiry could
-            // end the last attempt and dead-letter a message.
+            // A timer for the next lease expiry is needed only if a request is waiting for messages, or if delivery
+            // attempts are limited. In the latter case, an expiry may have to move a message to the dead-letter queue.
             OptionalLong next = waiters.isEmpty() && !policies.limitsAttempts()
                     ? OptionalLong.empty()
                     : subscription.held.nextExpiryMillis();
@@ -180,14 +193,18 @@ public final class LeaderSubscriptions {
             }
         }
 
-        /** Retries the waiting requests soon. No event signals the end of a pause or of a memory shortage. */
+        /**
+         * Schedules another try of the long-polling requests in a second. This is needed while the consumer group is
+         * paused or memory is short, because no event signals the end of those conditions.
+         */
         public void retrySoon() {
             retryAfter(RECHECK_NANOS);
         }
 
         /**
-         * Schedules a retry of the waiting requests while the group backs off. The retry runs when the next test
-         * delivery is due, or sooner in case an operator changes the settings.
+         * Schedules another try of the long-polling requests while delivery is slowed down because the consumer group
+         * fails on every message. The try runs when the group may get its next test message, or sooner, in case an
+         * operator has disabled the slowdown.
          */
         public void awaitTrial() {
             long nanos = TimeUnit.MILLISECONDS.toNanos(backoff.untilTrialMillis());
@@ -205,8 +222,8 @@ public final class LeaderSubscriptions {
         }
 
         /**
-         * Logs why delivery is suspended. The warning repeats at most once a minute, and only after the number of
-         * in-flight messages has dropped by a tenth.
+         * Logs a warning with the reason why a consumer group gets no new messages. The warning repeats at most once a
+         * minute, and only after the group's number of unacknowledged messages has dropped by a tenth.
          */
         public void logShortage(SubscriptionDispatcher.StallReason shortage) {
             boolean said = fullAt > 0
@@ -247,7 +264,10 @@ public final class LeaderSubscriptions {
     private State state = State.FOLLOWING;
     private long term;
     private long beganMillis;
-    /** The earliest time at which a renewable lease of an earlier leader can expire. */
+    /**
+     * The time until which this leader extends the renewable leases that an earlier leader granted, because consumers
+     * could not renew them during the election.
+     */
     private long graceEndMillis;
 
     private long noncesGiven;
@@ -257,11 +277,17 @@ public final class LeaderSubscriptions {
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
     private final Map<Integer, Set<ActiveSubscription>> byTopic = new HashMap<>();
-    /** Concurrent, because other threads read the backoff state. */
+    /**
+     * For each consumer group and topic, the state that must last for the whole Raft term. The map is concurrent
+     * because other threads read from it whether delivery to a group is slowed down.
+     */
     private final Map<GroupTopicKey, SubscriptionTermState> histories = new ConcurrentHashMap<>();
 
     private final Set<String> knownGroups = new HashSet<>();
-    /** The deferred requests of subscriptions that are suspended, for example during a seek. */
+    /**
+     * The consumer groups and topics for which delivery is temporarily suspended, for example during an offset reset,
+     * each with the requests that wait for it to resume.
+     */
     private final Map<GroupTopicKey, List<DeferredRequest>> suspended = new HashMap<>();
 
     private Optional<CompletableFuture<Void>> confirmation = Optional.empty();
@@ -277,7 +303,10 @@ public final class LeaderSubscriptions {
         this.consumers = new ConsumerCrashTracker(loop, context.liveness()::closedCleanly);
     }
 
-    /** Sets the listener that runs at the end of each term, after the subscriptions are closed. */
+    /**
+     * Sets the listener that runs whenever this replica stops serving consumers as leader, after its in-memory delivery
+     * state has been discarded.
+     */
     public void onEnd(Runnable listener) {
         onEnd = listener;
     }
@@ -296,8 +325,8 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Discards the in-memory state. If this replica is still the leader, it confirms its leadership with a quorum and
-     * rebuilds the state.
+     * Discards the leader's in-memory consumer state. If this replica is still the leader, it confirms its leadership
+     * with a quorum and rebuilds that state from the replicated state.
      */
     public void restart(LeadershipView.View view) {
         if (state != State.FOLLOWING) {
@@ -306,14 +335,17 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /** Runs {@link #whenLeading} on the event loop. Thread-safe. */
+    /**
+     * Runs the action on the event loop if this replica is the leader, and otherwise runs {@code notLeader}; see
+     * {@link #whenLeading}. Thread-safe.
+     */
     public void executeAsLeader(Runnable action, Runnable notLeader) {
         loop.execute(() -> whenLeading(action, notLeader));
     }
 
     /**
-     * Runs the action if this replica is the leader, and otherwise {@code notLeader}. Waits while the leadership is
-     * unconfirmed.
+     * Runs the action if this replica is the leader, and otherwise runs {@code notLeader}. If this replica was just
+     * elected and is not ready to serve yet, the decision is deferred until it is ready or loses the leadership.
      */
     public void whenLeading(Runnable action, Runnable notLeader) {
         switch (state) {
@@ -324,15 +356,16 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Returns a nonce that is unique in the broker group, because it contains the term and each term has one leader.
+     * Returns a new ID for a message lease. The ID is unique across all replicas, because its upper half is the Raft
+     * term and each term has only one leader.
      */
     public long nextNonce() {
         return term << 32 | (++noncesGiven & 0xffff_ffffL);
     }
 
     /**
-     * Returns a future that completes when a quorum round that begins after this call has confirmed the leadership. All
-     * calls in one event loop iteration share a round.
+     * Returns a future that completes once a quorum has confirmed, after this call, that this replica is still the
+     * leader. All calls in one event loop iteration share a single Raft ReadIndex request.
      */
     public CompletableFuture<Void> confirmation() {
         if (confirmation.isEmpty()) {
@@ -341,15 +374,18 @@ public final class LeaderSubscriptions {
         return confirmation.get();
     }
 
-    /** Starts the quorum round for {@link #confirmation}. Called at the end of each event loop iteration. */
+    /**
+     * Starts one Raft ReadIndex request for all callers that are waiting in {@link #confirmation} for proof of
+     * leadership. Called at the end of each event loop iteration.
+     */
     public void flush() {
         long confirmed = term;
         confirmation.ifPresent(waiting -> readIndex(failure -> {
             if (failure.isPresent()) {
                 waiting.completeExceptionally(failure.get());
             } else if (context.leadership().view().term() != confirmed) {
-                // This replica was re-elected in a later term, and has discarded the leases of the term in which the
-                // request began.
+                // This replica is the leader, but in a later term. It has discarded the message leases that the waiting
+                // requests obtained in the earlier term, so those requests must be retried.
                 waiting.completeExceptionally(new RaftNode.NotLeaderException("its term is over"));
             } else {
                 waiting.complete(null);
@@ -365,7 +401,10 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /** Runs the action once the subscription is open. Must be called only while this replica is the leader. */
+    /**
+     * Runs the action with the consumer group's in-memory delivery state for the topic, after loading that state if
+     * necessary. Must be called only while this replica is the leader.
+     */
     public void enter(String group, TopicView topic, Consumer<ActiveSubscription> action, Runnable notLeader) {
         GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
         List<DeferredRequest> held = suspended.get(key);
@@ -387,7 +426,10 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /** Returns whether the subscription is loaded, as it is once a consumer of the group has polled the topic. */
+    /**
+     * Returns whether this leader has the consumer group's delivery state for the topic in memory. The state is loaded
+     * when a consumer of the group first polls the topic.
+     */
     public boolean isLoaded(GroupTopicKey key) {
         return subscriptions.containsKey(key);
     }
@@ -396,14 +438,15 @@ public final class LeaderSubscriptions {
         return consumers;
     }
 
-    /** Returns the responses in flight. Thread-safe. */
+    /** Returns the tracker of the responses to receive requests that are still being loaded or sent. Thread-safe. */
     public InFlightReceiveResponses responses() {
         return responses;
     }
 
     /**
-     * Marks push consumers' leases as confirmed once they are so old that a lost response would have been noticed. Call
-     * it every few seconds.
+     * Marks messages as received by their push consumers if they were sent so long ago that a lost response would have
+     * been noticed. A later disconnection then no longer causes their early redelivery. Call this method every few
+     * seconds.
      */
     public void confirmOldLeases() {
         subscriptions.values().forEach(room -> room.subscription.held.pushLeases.confirmOld());
@@ -415,8 +458,9 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Loads a closed subscription so that its leases can be marked as confirmed, which happens only in open
-     * subscriptions. A busy consumer may not poll, and thereby reopen it, in time.
+     * Reloads a consumer group's delivery state for a topic after it was discarded, for example by an offset reset.
+     * Recently delivered messages can be marked as received only while that state is in memory, and a busy consumer may
+     * not poll soon enough to reload it.
      */
     private void openToConfirm(GroupTopicKey key, SubscriptionTermState history) {
         boolean hasLeases = applied.copyOf(key.group, key.topicId).values().stream()
@@ -427,7 +471,10 @@ public final class LeaderSubscriptions {
                 .ifPresentOrElse(topic -> load(key, topic), history.deliveryNanos::clear);
     }
 
-    /** Skips time in an application's test. The clock must have been advanced already. */
+    /**
+     * Lets message leases expire as if the given time had passed, for application tests. The caller must already have
+     * moved the wall clock forward.
+     */
     public void skipTime(Duration time) {
         consumers.skipTime(time);
         if (time.compareTo(LeaseRenewalTerms.TOTAL_MAX) < 0) {
@@ -438,21 +485,24 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Refreshes the backoff states, so that operators see current values while no consumer polls. Call it every few
-     * seconds.
+     * Re-evaluates for each consumer group whether delivery is slowed down because all its messages fail, so that
+     * operators see the current status even while no consumer polls. Call this method every few seconds.
      */
     public void refreshBackoffs() {
         histories.values().forEach(history -> history.backoff.isActive());
     }
 
-    /** Returns the subscription's backoff; empty unless all its messages fail. Thread-safe. */
+    /**
+     * Returns the backoff status if delivery of the topic to the consumer group is slowed down because all its messages
+     * fail, and otherwise empty. Thread-safe.
+     */
     public Optional<FailingConsumerBackoff.BackoffStatus> backoff(GroupTopicKey key) {
         return Optional.ofNullable(histories.get(key)).flatMap(history -> history.backoff.status());
     }
 
     /**
-     * Shortens a client's recent (unconfirmed) leases after one of its connections has ended, because the responses
-     * with those messages may have been lost.
+     * Handles the end of a client's connection. The messages recently sent to that client may have been lost with the
+     * connection, so their leases are shortened to redeliver them sooner.
      */
     public void disconnected(String clientId) {
         consumers.left(clientId);
@@ -467,7 +517,10 @@ public final class LeaderSubscriptions {
         return subscriptions.values();
     }
 
-    /** Serves the topic's waiting requests after new messages were applied. */
+    /**
+     * Records a queue's new end offset, and delivers the new messages to the receive requests that are long-polling the
+     * topic.
+     */
     public void advanced(int topicId, int queueId, long maxOffset) {
         for (ActiveSubscription room : byTopic.getOrDefault(topicId, Set.of())) {
             if (room.open) {
@@ -505,7 +558,10 @@ public final class LeaderSubscriptions {
         return room != null && !room.waiters.isEmpty();
     }
 
-    /** Discards the group's in-memory state. Later requests load the applied state. */
+    /**
+     * Discards the leader's in-memory state of a deleted consumer group. A later request for a group of that name loads
+     * it afresh from the replicated state.
+     */
     public void groupDeleted(String group) {
         knownGroups.remove(group);
         histories.keySet().removeIf(key -> key.group.equals(group));
@@ -517,10 +573,10 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Closes the subscription and defers new requests until {@link #resume}. Waiting requests fail, and clients retry
-     * them.
+     * Suspends delivery of a topic to a consumer group, and discards its in-memory delivery state. New requests are
+     * deferred until {@link #resume}. Requests that are already long-polling fail, and their clients retry them.
      *
-     * @return false if the subscription is already suspended
+     * @return false if delivery is already suspended
      */
     public boolean suspend(GroupTopicKey key) {
         if (suspended.putIfAbsent(key, new ArrayList<>()) != null) {
@@ -535,19 +591,25 @@ public final class LeaderSubscriptions {
         return true;
     }
 
-    /** Returns whether the subscription is suspended. The end of the term ends a suspension. */
+    /**
+     * Returns whether delivery of the topic to the consumer group is suspended. All suspensions end when this replica
+     * loses its leadership.
+     */
     public boolean isSuspended(GroupTopicKey key) {
         return suspended.containsKey(key);
     }
 
-    /** Ends a suspension. The deferred requests load the applied state. */
+    /**
+     * Resumes delivery of a topic to a consumer group after {@link #suspend}, and runs the requests that were deferred.
+     * They reload the group's delivery state from the replicated state.
+     */
     public void resume(GroupTopicKey key) {
         Optional.ofNullable(suspended.remove(key)).ifPresent(held -> held.forEach(call -> call.leading.run()));
     }
 
     /**
-     * Reloads the subscription once its pending changes are committed, so that later requests see the current topic and
-     * offsets.
+     * Discards a consumer group's in-memory delivery state for a topic, so that later requests reload it with the
+     * current topic settings and offsets. Those requests wait until the outstanding progress updates are committed.
      */
     public void reopen(GroupTopicKey key) {
         if (suspend(key)) {
@@ -555,7 +617,11 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /** Resumes once the pending changes are committed. A request that ran earlier would load the old state. */
+    /**
+     * Resumes the suspended delivery of a topic to a consumer group, but first keeps waiting if the Raft log was too
+     * busy to commit the outstanding progress updates. A request that ran before that commit would load outdated
+     * offsets.
+     */
     public void resumeOnceStored(GroupTopicKey key, CommandProposer.Outcome<?> outcome) {
         if (outcome.isBusy()) {
             proposer.onCommit(later -> resumeOnceStored(key, later));
@@ -583,13 +649,18 @@ public final class LeaderSubscriptions {
             if (failure.isEmpty()) {
                 begin();
             } else {
-                // Retry until the quorum is back, or until leadership() reports the end of the term.
+                // The leadership could not be confirmed. Retry until a quorum responds, or until this replica learns
+                // that it is no longer the leader.
                 loop.at(loop.nanoTime() + BARRIER_RETRY_NANOS, () -> barrier(confirmed));
             }
         }));
     }
 
-    /** @param listener receives the failure, or empty on success; called on any thread */
+    /**
+     * Confirms this replica's leadership with a Raft ReadIndex request.
+     *
+     * @param listener receives the failure, or empty on success; called on any thread
+     */
     private void readIndex(Consumer<Optional<Throwable>> listener) {
         CompletableFuture<Long> unused = context.raft()
                 .readIndex()
@@ -629,7 +700,11 @@ public final class LeaderSubscriptions {
         onEnd.run();
     }
 
-    /** @param known the topic as the request saw it, which may have changed since */
+    /**
+     * Starts loading a consumer group's delivery state for a topic from the replicated state.
+     *
+     * @param known the topic's metadata as the request saw it; used only if the topic has been deleted since
+     */
     private ActiveSubscription load(GroupTopicKey key, TopicView known) {
         TopicView topic = context.topics().topic(key.topicId).orElse(known);
         Map<Integer, QueueProgress> progress = applied.copyOf(key.group, key.topicId);
@@ -637,7 +712,8 @@ public final class LeaderSubscriptions {
         if (policies.filtersAreKept()
                 && progress.values().stream().anyMatch(QueueProgress::opened)
                 && applied.keptFilters(key.group, key.topicId).isEmpty()) {
-            // The group has read the topic and has no stored filter, so its consumers must have accepted all messages.
+            // Filters are stored only once some consumer of a group uses one. This group has read the topic but has no
+            // stored filter, so its consumers must have subscribed to all messages.
             filterLooks.askedForAll();
         }
         LeaseTable.ProgressJournal journal = (queue, change) -> {
@@ -671,7 +747,7 @@ public final class LeaderSubscriptions {
         subscriptions.put(key, room);
         byTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(room);
         boolean latest = progress.isEmpty() && policies.startsAtLatest(key.group);
-        // Use a worker, because after a restart the end of each queue is read from the store.
+        // Look up the queues' end offsets on a worker thread, because after a restart this reads from disk.
         context.workers().execute(() -> {
             List<QueueSnapshot> found = readQueues(topic, progress, latest);
             loop.execute(() -> open(room, found, latest));
@@ -679,7 +755,10 @@ public final class LeaderSubscriptions {
         return room;
     }
 
-    /** Applies the group's attempt limit. Messages in a dead-letter queue have no limit. */
+    /**
+     * Applies a consumer group's limit on delivery attempts, and dead-letters messages that reach it. There is no limit
+     * for a group that is consuming a dead-letter topic.
+     */
     private final class GroupAttemptLimit implements LeaseTable.AttemptLimit {
 
         private final String group;
@@ -708,13 +787,13 @@ public final class LeaderSubscriptions {
         List<QueueSnapshot> found = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             long end = context.queueMessages().maxOffset(topic.topicId(), queueId);
-            // An empty queue also needs a start offset in two cases. A topic that retains unread messages does so only
-            // for groups with an offset. A group that starts at the latest message would otherwise be started at a
-            // later offset by the next leader.
+            // An empty queue normally needs no start offset for this consumer group yet, with two exceptions. First, a
+            // topic that keeps unread messages does so only for groups that have an offset. Second, if the group starts
+            // at the latest message, a future leader would otherwise choose a later start and skip messages.
             if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == FullLogPolicy.REFUSE) {
                 long start = latest ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
-                // Start no earlier than the offset that pull consumers have committed.
+                // If the group's pull consumers have committed an offset in this queue, do not start before it.
                 found.add(new QueueSnapshot(
                         queueId, known, end, Math.max(start, known.pullOffset().orElse(0))));
             }
@@ -735,8 +814,8 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Opens the subscription once its start offsets are committed. Otherwise the next leader could start the group
-     * later.
+     * Starts delivering to a consumer group that begins at the latest message, but only after its start offsets are
+     * committed. Otherwise the next leader could choose later start offsets and skip messages.
      */
     private void openOnceStored(ActiveSubscription room) {
         proposer.onCommit(outcome -> {
@@ -760,7 +839,8 @@ public final class LeaderSubscriptions {
             room.history.takenOver = true;
             held.pushLeases.takeOver(beganMillis, graceEndMillis);
         }
-        // A connection may have ended while the subscription was closed, after a seek for example.
+        // Catch up on disconnections that happened while this delivery state was not in memory, for example during an
+        // offset reset. Messages recently sent to those clients may be lost, so their leases are shortened.
         held.autoRenewingClients().forEach(client -> held.pushLeases.shortenIfDisconnected(client, clock.millis()));
         if (!room.history.deliveryNanos.isEmpty()) {
             held.pushLeases.restoreDeliveryNanos(room.history.deliveryNanos);

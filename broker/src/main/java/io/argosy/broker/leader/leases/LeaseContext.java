@@ -10,7 +10,10 @@ import io.argosy.raft.RaftNode;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;
 
-/** The dependencies that the lease and dead-letter code shares: the event loop, the log and the applied state. */
+/**
+ * The dependencies that the code for message delivery and dead-lettering shares, such as the event loop, the Raft node
+ * and the replicated consumer group state.
+ */
 public record LeaseContext(
         RaftNode raft,
         LeadershipView leadership,

@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Indexes the {@link LeaseTable} by lease expiry, by receive request and by client, and accounts for their memory.
- * Used on the event loop only.
+ * Indexes the delivered but unacknowledged messages of a {@link LeaseTable} by lease expiry time, by receive request
+ * and by client, and accounts for their memory. Used on the event loop only.
  */
 final class LeaseIndex {
 
@@ -58,7 +58,10 @@ final class LeaseIndex {
         }
     }
 
-    /** Removes a message. Must be called before its lease changes. */
+    /**
+     * Removes a message from the index. Must be called before the message's lease is replaced, because the index is
+     * keyed by fields of the lease.
+     */
     void remove(UnackedMessage delivery) {
         Lease lease = delivery.lease;
         count--;
@@ -77,19 +80,22 @@ final class LeaseIndex {
     }
 
     /**
-     * Estimates the heap used by a lease's failure reason. It is stored twice, on the leader and in the applied state,
-     * usually at one byte per character.
+     * Estimates the heap bytes of the failure reason that a consumer reported for a message. The text is held twice, in
+     * the leader's lease table and in the replicated state, usually at one byte per character.
      */
     private static int failureBytes(Lease lease) {
         return lease.failure().isEmpty() ? 0 : 2 * (TEXT_BYTES + lease.failure().length());
     }
 
-    /** Marks the lease as expired. The message stays tracked, because its attempt count is still needed. */
+    /**
+     * Removes a message from the index of running leases, because its lease has expired. The message is still counted,
+     * because its number of delivery attempts must be remembered.
+     */
     void expired(UnackedMessage delivery) {
         unexpired.remove(delivery);
     }
 
-    /** Returns the message with the earliest lease that has expired by now. */
+    /** Returns the message whose lease expired first, or empty if no lease has expired by {@code nowMillis}. */
     Optional<UnackedMessage> firstExpired(long nowMillis) {
         return unexpired.isEmpty() || unexpired.first().lease.visibleAtMillis() > nowMillis
                 ? Optional.empty()
@@ -102,19 +108,23 @@ final class LeaseIndex {
                 : OptionalLong.of(unexpired.first().lease.visibleAtMillis());
     }
 
-    /** Returns the messages that were delivered to the receive request with this key. */
+    /**
+     * Returns the unacknowledged messages that were delivered in response to one receive request. The key identifies
+     * that request and its retries.
+     */
     List<UnackedMessage> ofAttempt(long attemptKey) {
         return List.copyOf(byAttempt.getOrDefault(attemptKey, Set.of()));
     }
 
     /**
-     * Returns a copy of the matching messages with unexpired leases, so the caller may change them while it iterates.
+     * Returns the messages whose lease has not expired and that satisfy the predicate. The list is a copy, so the
+     * caller may change leases while it iterates.
      */
     List<UnackedMessage> unexpired(Predicate<UnackedMessage> chosen) {
         return unexpired.stream().filter(chosen).toList();
     }
 
-    /** Returns the push consumers that hold leases. */
+    /** Returns the IDs of the push consumers that have received messages and not acknowledged them yet. */
     Set<String> autoRenewingClients() {
         return new LinkedHashSet<>(autoRenewing.keySet());
     }
@@ -132,7 +142,10 @@ final class LeaseIndex {
         failures.chargeTo(user);
     }
 
-    /** Returns whether the memory for in-flight messages is exhausted, in total or for the subscription's user. */
+    /**
+     * Returns whether the memory for tracking unacknowledged messages is exhausted, either in total or for the user
+     * that this consumer group's messages are charged to.
+     */
     boolean isFull() {
         return memory.isFull();
     }

@@ -16,21 +16,26 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Tracks the delivered, unacknowledged messages of one consumer group in one topic. It validates receipt handles, and
- * acknowledges, expires and changes leases. Each message is a {@link UnackedMessage}, and each failed attempt has an
- * {@link DeliveryFailureKind}.
+ * Tracks the delivered but unacknowledged messages of one consumer group in one topic. Each such message has a lease,
+ * which hides it from other consumers until the lease expires. This class validates receipt handles, processes
+ * acknowledgements, and expires and changes leases. Each message is an {@link UnackedMessage}, and each failed delivery
+ * is classified by a {@link DeliveryFailureKind}.
  *
- * <p>Changes take effect here immediately and are replicated through the {@link ProgressJournal} in the same order. Not
- * thread-safe; callers pass in the time.
+ * <p>Changes take effect here immediately, and are replicated through the {@link ProgressJournal} in the same order.
+ * Not thread-safe; callers pass in the current time.
  */
 public final class LeaseTable {
 
-    /** The heap used per in-flight message, in this table and in the applied state together. */
+    /**
+     * The estimated heap bytes per delivered but unacknowledged message, counting both this table and the replicated
+     * state.
+     */
     public static final int BYTES = 300;
 
     /**
-     * The maximum number of failed deliveries of a message that are exempt from the attempt limit. Without this
-     * maximum, a message that makes each consumer shut down cleanly would never be dead-lettered.
+     * A failed delivery that is not the message's fault, such as a clean consumer shutdown, normally does not count
+     * toward the message's attempt limit. Once a message has had this many such failures, they count too. Otherwise a
+     * message that makes every consumer shut down would never be dead-lettered.
      */
     private static final int EXCUSED_MAX = 5;
 
@@ -41,15 +46,21 @@ public final class LeaseTable {
     private static final int REPEATS_MAX = 5;
 
     /**
-     * The redelivery delay for messages whose response was lost too many times, so that later messages are delivered
-     * first.
+     * The redelivery delay for messages that a client has repeatedly failed to receive although it retried its request.
+     * The delay lets later messages be delivered first.
      */
     private static final long NEVER_ARRIVED_MILLIS = 10_000;
 
-    /** The smallest change of the wall clock that is treated as a clock jump. */
+    /**
+     * If the wall clock shifts by more than this relative to the monotonic clock, it is considered to have jumped, and
+     * lease expiry times are adjusted.
+     */
     private static final long JUMP_MILLIS = 1_000;
 
-    /** Receives the changes to replicate. */
+    /**
+     * Receives each change of a consumer group's progress, such as a new lease or an acknowledgement, so that it can be
+     * replicated through the Raft log.
+     */
     interface ProgressJournal {
         void record(GroupQueueKey queue, ProgressChange change);
     }
@@ -59,11 +70,17 @@ public final class LeaseTable {
 
         boolean isLast(int attempt);
 
-        /** Dead-letters a message. It stays leased until {@link #moved} is called. */
+        /**
+         * Starts moving a message to the dead-letter queue after its last delivery attempt has failed. The message
+         * stays hidden from consumers until {@link #moved} reports that the move is done.
+         */
         void failed(GroupQueueKey queue, long offset, Lease lease, String reason);
     }
 
-    /** Selects messages for consumers, and is notified when more may be available. */
+    /**
+     * A listener that is notified when messages may have become available for delivery, for example because a lease has
+     * expired.
+     */
     interface AvailabilityListener {
 
         void onRedeliverable(UnackedMessage delivery);
@@ -77,7 +94,10 @@ public final class LeaseTable {
         VALID,
         /** The message is already acknowledged, and the handle has not expired. */
         ACKNOWLEDGED,
-        /** The handle has expired, the message was redelivered, or the handle names no delivered message. */
+        /**
+         * The receipt handle has expired, its message has since been redelivered, or it does not refer to any delivered
+         * message.
+         */
         INVALID
     }
 
@@ -130,7 +150,10 @@ public final class LeaseTable {
         this.pushLeases = new PushLeaseAdjuster(this, index, consumers);
     }
 
-    /** Loads a queue's applied state. Must be called before any other use of the queue. */
+    /**
+     * Initializes this table for one queue from the consumer group's replicated progress. Must be called before any
+     * other use of that queue.
+     */
     QueueDeliveryState open(int queueId, QueueProgress progress, long end) {
         QueueDeliveryState queue = new QueueDeliveryState(
                 new GroupQueueKey(group, topicId, queueId), progress, end, inOrder, groupBytes, consumers);
@@ -141,7 +164,10 @@ public final class LeaseTable {
         return queue;
     }
 
-    /** Releases the memory and the consumers' lease counts. */
+    /**
+     * Releases this table's reserved memory, and subtracts its messages from each consumer's count of unacknowledged
+     * messages.
+     */
     void close() {
         queues.values()
                 .forEach(queue -> queue.deliveries.values().stream()
@@ -168,7 +194,10 @@ public final class LeaseTable {
         return Optional.ofNullable(queue(queueId).deliveries.get(offset));
     }
 
-    /** Returns the leader's view of the group's progress in a queue. */
+    /**
+     * Returns the consumer group's progress in a queue as the leader sees it, including changes that are not replicated
+     * yet.
+     */
     public Optional<QueueProgress> progress(int queueId) {
         return Optional.ofNullable(queues.get(queueId)).map(queue -> queue.progress);
     }
@@ -177,14 +206,17 @@ public final class LeaseTable {
         return index.count();
     }
 
-    /** Charges the memory of all tracked messages to this user. */
+    /** Counts the memory that this table uses toward the given user's share of the leader's memory limit. */
     void chargeTo(String user) {
         index.chargeTo(user);
         ackedBytes.chargeTo(user);
         groupBytes.chargeTo(user);
     }
 
-    /** Returns whether the memory for in-flight messages is exhausted, in total or for the subscription's user. */
+    /**
+     * Returns whether the memory for tracking unacknowledged messages is exhausted, either in total or for the user
+     * that this table is charged to.
+     */
     boolean isFull() {
         return index.isFull();
     }
@@ -198,15 +230,15 @@ public final class LeaseTable {
         return index.nextExpiryMillis();
     }
 
-    /** Returns the push consumers that hold leases. */
+    /** Returns the IDs of the push consumers that have received messages and not acknowledged them yet. */
     public Set<String> autoRenewingClients() {
         return index.autoRenewingClients();
     }
 
     /**
-     * Shifts this leader's leases after a jump of its wall clock, so that their remaining duration stays the same.
-     * Leases of earlier leaders are based on other clocks and stay unchanged. Call it before a lease is computed from
-     * the wall clock.
+     * Detects a jump of the wall clock, and shifts the expiry times of the leases that this leader granted, so that
+     * their remaining duration stays the same. Leases from earlier leaders are based on other clocks and stay
+     * unchanged. Call this method before computing a lease's expiry from the wall clock.
      *
      * @param nowMillis the current wall clock time
      */
@@ -281,7 +313,11 @@ public final class LeaseTable {
         listener.onRedeliverable(delivery);
     }
 
-    /** Ends a lease that dates from before an offset reset and was kept only to block its message group. */
+    /**
+     * Ends a stale lease, which is one that was granted before an offset reset and was kept only to block later
+     * messages with the same ordering key. The message is then acknowledged if the reset skipped it, and otherwise
+     * redelivered.
+     */
     void endStale(UnackedMessage delivery) {
         forget(delivery);
         if (delivery.lease.isSkipped()) {
@@ -291,7 +327,10 @@ public final class LeaseTable {
         }
     }
 
-    /** Ends the push leases of a departed client. Its messages become visible no later than the given time. */
+    /**
+     * Ends the leases of a push consumer that has gone away, so that its unacknowledged messages can be redelivered no
+     * later than the given time.
+     */
     void release(String clientId, long visibleAtMillis) {
         if (index.hasAutoRenewing(clientId)) {
             index.unexpired(known ->
@@ -303,7 +342,10 @@ public final class LeaseTable {
         }
     }
 
-    /** Undoes the leases of messages that were never sent, without counting an attempt. */
+    /**
+     * Makes messages available again that were leased to a consumer but never sent to it. This does not count as a
+     * delivery attempt.
+     */
     public void undo(int queueId, long first, int count, Lease handedOut) {
         QueueDeliveryState queue = queue(queueId);
         for (UnackedMessage known :
@@ -325,12 +367,13 @@ public final class LeaseTable {
     // ---- lost responses ----
 
     /**
-     * Returns the same messages again when a client retries a receive request with the same attempt ID, without
-     * counting an attempt. Messages that were acknowledged or have expired since are left out. If the client now
-     * requests fewer, the rest is redelivered: immediately for a simple consumer, and after 30 s for a push consumer.
+     * Handles the retry of a receive request whose response was lost, which the client marks by reusing its attempt ID.
+     * Returns the same messages again, without counting another delivery attempt. Messages that were acknowledged or
+     * have expired since are left out. If the retry asks for fewer messages, the surplus is redelivered separately:
+     * immediately for a RocketMQ SimpleConsumer, and after 30 s for a push consumer.
      *
      * <p>Some clients cannot accept a message of the maximum size and would retry forever. After {@link #REPEATS_MAX}
-     * retries, the attempt is treated as if the messages had crashed the client.
+     * retries, the delivery is therefore treated as if the messages had crashed the client.
      */
     public LeasedBatch repeat(SubscriptionDispatcher.LeaseRequest claim, long nowMillis) {
         followClock(nowMillis);
@@ -351,8 +394,9 @@ public final class LeaseTable {
                 Lease lease = known.lease.visibleAt(claim.visibleAtMillis());
                 handOut.add(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, lease));
             } else if (known.lease.autoRenew()) {
-                // Shorten the lease instead of undoing it. This request may be a delayed duplicate, so the consumer may
-                // already be working on the message.
+                // This message does not fit in the response to the retried request. Shorten its lease instead of
+                // redelivering it at once, because the retry may be a delayed duplicate and the consumer may already be
+                // processing the message.
                 pushLeases.leftOut(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, known.lease), nowMillis);
             } else {
                 undo(known.queue.ref.queueId(), known.offset, 1, known.lease);
@@ -362,12 +406,18 @@ public final class LeaseTable {
         return handOut;
     }
 
-    /** Records that a response built by {@link #repeat} is being sent, which counts towards the limit on repeats. */
+    /**
+     * Records that messages are being sent again to a client that retried its receive request (see {@link #repeat}).
+     * Each message can be resent in this way only a limited number of times.
+     */
     public void repeated(LeasedBatch handOut) {
         handOut.slices().forEach(slice -> of(slice).forEach(known -> known.repeats++));
     }
 
-    /** Returns the messages in the range that are still under the range's lease. */
+    /**
+     * Returns the messages in the given offset range that still have the lease with which the range was delivered,
+     * omitting those that were acknowledged or redelivered since.
+     */
     List<UnackedMessage> of(LeasedBatch.LeasedRange slice) {
         return queue(slice.queue().ref.queueId())
                 .deliveries
@@ -379,8 +429,9 @@ public final class LeaseTable {
     }
 
     /**
-     * Marks the leases that an earlier leader gave to simple consumers as possibly undelivered, because that leader's
-     * responses may have been lost. Their expiry then does not count as a failed attempt.
+     * Marks the messages that an earlier leader sent to RocketMQ SimpleConsumers as possibly never received, because
+     * that leader's responses may have been lost. If their leases expire, that does not count as a failed delivery
+     * attempt.
      */
     void doubtEarlierLeaders(long beganMillis) {
         index.unexpired(known -> !consumers.isOfThisTerm(known.lease)
@@ -391,7 +442,10 @@ public final class LeaseTable {
 
     // ---- receipt handles ----
 
-    /** Sets the lowest valid nonce. Handles with a lower nonce belong to a deleted group of the same name. */
+    /**
+     * Sets the lowest lease ID (nonce) that a receipt handle may have. Handles with a lower ID were issued to a deleted
+     * consumer group of the same name, and are rejected.
+     */
     void handlesFrom(long nonce) {
         handlesFrom = nonce;
     }
@@ -401,8 +455,9 @@ public final class LeaseTable {
     }
 
     /**
-     * Validates a receipt handle that a consumer presents. If the lease dates from before an offset reset, this also
-     * ends the lease, because the consumer has finished with the message.
+     * Validates a receipt handle that a consumer presents, for example in an acknowledgement. If the message was
+     * delivered before an offset reset, this also ends its leftover lease, because the consumer has now finished with
+     * the message.
      */
     public HandleStatus use(ReceiptHandle handle, long nowMillis) {
         followClock(nowMillis);
@@ -423,7 +478,10 @@ public final class LeaseTable {
                 && handle.nonce() >= handlesFrom;
     }
 
-    /** Returns whether the handle names a message of this topic, and the group was not reset or deleted since. */
+    /**
+     * Returns whether the receipt handle refers to a message of this topic, and was issued after the consumer group's
+     * last offset reset or deletion.
+     */
     private boolean isSinceLastReset(ReceiptHandle handle) {
         if (!owns(handle)) {
             return false;
@@ -446,18 +504,19 @@ public final class LeaseTable {
         if (lease.isPresent() && lease.get().nonce() == handle.nonce()) {
             return lease.get().visibleAtMillis() > nowMillis ? HandleStatus.VALID : HandleStatus.INVALID;
         }
-        // Accept a handle that is newer than the known lease: its leader may have failed before replicating the lease
-        // (D20). Nonces are compared instead of attempt numbers, because every delivery raises the nonce but not every
-        // delivery counts as an attempt.
+        // Accept a receipt handle that is newer than the lease on record, because the leader that issued it may have
+        // failed before it replicated that lease (design decision D20). "Newer" is decided by nonce and not by attempt
+        // number, because every delivery gets a higher nonce but not every delivery counts as an attempt.
         boolean unheardOf = lease.map(Lease::nonce).orElse(0L) < handle.nonce();
         return unheardOf && inItsTime ? HandleStatus.VALID : HandleStatus.INVALID;
     }
 
     /**
-     * Accepts the acknowledgement of a push consumer whose lease has expired. Without this, a consumer that is slower
-     * than the acknowledgement timeout would get the same messages forever.
+     * Accepts a push consumer's acknowledgement even though the message's lease has expired. Without this, a consumer
+     * that is slower than the acknowledgement timeout would get the same messages forever.
      *
-     * @return false if the handle is not a push consumer's, or the group was reset or deleted since the delivery
+     * @return false if the receipt handle was not issued to a push consumer, or if the consumer group's offsets were
+     *     reset or deleted since the delivery
      */
     public boolean ackLate(ReceiptHandle handle, long nowMillis) {
         if (!handle.autoRenew() || !isSinceLastReset(handle)) {
@@ -467,8 +526,8 @@ public final class LeaseTable {
                 .filter(known ->
                         inOrder && known.state == UnackedMessage.State.OUT && known.lease.isInFlight(nowMillis));
         if (redelivered.isPresent()) {
-            // The message was already redelivered to a second consumer. Its message group stays blocked until that
-            // consumer has finished too.
+            // The message was already redelivered to a second consumer. To preserve ordering, later messages with the
+            // same key stay blocked until that consumer has finished too.
             backoff.succeeded();
             lease(redelivered.get(), redelivered.get().lease.stale(false));
         } else if (!queue(handle.queueId()).progress.isAcked(handle.offset())) {
@@ -489,23 +548,27 @@ public final class LeaseTable {
         finish(queue, new ProgressChange.Acked(handle.offset(), 1));
     }
 
-    /** Records a push consumer's negative acknowledgement. The caller then calls {@link #changeVisibility}. */
+    /**
+     * Counts a push consumer's negative acknowledgement toward the detection of consumer groups that fail on every
+     * message. The caller must then schedule the redelivery with {@link #changeVisibility}.
+     */
     public void nacked(ReceiptHandle handle) {
         backoff.failed(handle.queueId(), handle.offset(), DeliveryFailureKind.REFUSED);
     }
 
-    /** Returns whether the handle belongs to the last delivery attempt. */
+    /** Returns whether the receipt handle was issued for the last delivery attempt that the consumer group allows. */
     public boolean isLast(ReceiptHandle handle) {
         return lastAttempts.isLast(handle.attempt());
     }
 
     /**
-     * Changes when a message becomes visible. For a push consumer this is a negative acknowledgement; a simple consumer
-     * keeps the message until then.
+     * Changes when a delivered message becomes available for redelivery. From a push consumer, this is a negative
+     * acknowledgement. A RocketMQ SimpleConsumer may instead continue to process the message until the new time.
      *
-     * @param freshNonce the nonce of a simple consumer's new handle; a push consumer keeps using the old handle
+     * @param freshNonce the nonce for a SimpleConsumer's new receipt handle; a push consumer's handle keeps its old
+     *     nonce
      * @param failure the reason for a negative acknowledgement, which is stored if there is memory for it
-     * @return the handle that is valid from now on
+     * @return the receipt handle that is valid from now on
      */
     public ReceiptHandle changeVisibility(
             ReceiptHandle handle, String clientId, long visibleAtMillis, long freshNonce, String failure) {
@@ -532,13 +595,19 @@ public final class LeaseTable {
                 handle.autoRenew());
     }
 
-    /** Leases the message to the client until the given time, and keeps its receipt handle valid. */
+    /**
+     * Keeps a delivered message hidden from other consumers until the given time, without invalidating the client's
+     * receipt handle.
+     */
     public Lease keep(ReceiptHandle handle, String clientId, long visibleAtMillis) {
         Lease lease = new Lease(handle.attempt(), visibleAtMillis, handle.nonce(), clientId, 0, false);
         return lease(queue(handle.queueId()), handle.offset(), 1, lease).lease;
     }
 
-    /** Ensures that the handle has a recorded lease that lasts at least until the given time. */
+    /**
+     * Ensures that the message that the receipt handle refers to stays hidden from other consumers at least until the
+     * given time. Extends or recreates its lease if necessary.
+     */
     public void hold(ReceiptHandle handle, String clientId, long untilMillis) {
         boolean isHeld = find(handle.queueId(), handle.offset())
                 .filter(known -> known.lease.nonce() == handle.nonce() && known.lease.visibleAtMillis() >= untilMillis)
@@ -550,7 +619,10 @@ public final class LeaseTable {
 
     // ---- moves to and from the dead-letter queue ----
 
-    /** Returns the offsets below the limit that were delivered and are not acknowledged, in ascending order. */
+    /**
+     * Returns the offsets of the queue's messages that were delivered but are not acknowledged, in ascending order.
+     * Only offsets lower than {@code below} are included.
+     */
     public List<Long> attempted(int queueId, long below) {
         return queue(queueId).deliveries.headMap(below, false).values().stream()
                 .filter(known -> known.lease.wasDelivered() && !known.lease.isStale())
@@ -559,10 +631,10 @@ public final class LeaseTable {
     }
 
     /**
-     * Prevents redelivery until the given time, because the message is being moved. Its current consumer can still
-     * acknowledge it.
+     * Prevents the redelivery of a message until the given time, because it is being moved into or out of a dead-letter
+     * queue. A consumer that is processing the message can still acknowledge it.
      *
-     * @return the current lease; empty if the message is acknowledged
+     * @return the message's current lease; empty if the message is already acknowledged
      */
     public Optional<Lease> reserve(int queueId, long offset, long visibleAtMillis) {
         Optional<UnackedMessage> known = find(queueId, offset);
@@ -572,9 +644,10 @@ public final class LeaseTable {
     }
 
     /**
-     * Reserves a message like {@link #reserve}, even if it was never delivered.
+     * Prevents the delivery of a message while it is being moved into or out of a dead-letter queue. Unlike
+     * {@link #reserve}, this also works for a message that was never delivered.
      *
-     * @param freshNonce the nonce for the lease of a message that was never delivered
+     * @param freshNonce the ID for the lease that is created if the message has none
      */
     public Optional<Lease> forceReserve(int queueId, long offset, long visibleAtMillis, long freshNonce) {
         QueueDeliveryState queue = queue(queueId);
@@ -587,7 +660,10 @@ public final class LeaseTable {
         return reserve(queueId, offset, visibleAtMillis);
     }
 
-    /** Returns the offset of another message that blocks the same message group. */
+    /**
+     * Returns the offset of an in-flight message, other than the one at {@code offset}, that blocks the message group
+     * (ordering key) with the given hash.
+     */
     public OptionalLong otherBlocker(int queueId, long offset, int hash) {
         return queue(queueId)
                 .groups
@@ -596,7 +672,8 @@ public final class LeaseTable {
     }
 
     /**
-     * Records that a move to or from the dead-letter queue was committed, unless the message has another lease by now.
+     * Stops tracking a message after the command that moves it into or out of the dead-letter queue was committed. Does
+     * nothing if the message's lease no longer has the given nonce, for example because it was redelivered.
      */
     public void moved(int queueId, long offset, long nonce) {
         if (find(queueId, offset).filter(known -> known.lease.nonce() == nonce).isPresent()) {
@@ -604,7 +681,10 @@ public final class LeaseTable {
         }
     }
 
-    /** Applies an acknowledgement that an atomic send has committed, unless the group was reset since the delivery. */
+    /**
+     * Marks a message as acknowledged after an atomic send (a combined publish and acknowledge) has committed. Does
+     * nothing if the consumer group's offsets were reset after the message was delivered.
+     */
     public void settled(ReceiptHandle handle) {
         QueueDeliveryState queue = queue(handle.queueId());
         if (handle.nonce() >= Math.max(handlesFrom, queue.progress.handlesFrom())) {
@@ -614,8 +694,9 @@ public final class LeaseTable {
     }
 
     /**
-     * Records that an acknowledgement, or a move to or from the dead-letter queue, was committed. This applies even if
-     * the message was redelivered in the meantime.
+     * Marks a message as acknowledged in the leader's memory, after a log entry that acknowledges it or moves it into
+     * or out of the dead-letter queue has been committed. This applies even if the message was redelivered in the
+     * meantime.
      */
     public void moved(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);
@@ -626,7 +707,10 @@ public final class LeaseTable {
         listener.checkQueue(queue);
     }
 
-    /** Acknowledges a message that was redriven to another consumer group. It counts as neither success nor failure. */
+    /**
+     * Acknowledges a message without delivering it, because it was re-published from a dead-letter queue for another
+     * consumer group only. This counts as neither a success nor a failure of this group's consumers.
+     */
     public void skip(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);
         if (!queue.progress.isAcked(offset)) {
@@ -636,7 +720,10 @@ public final class LeaseTable {
         }
     }
 
-    /** Drops the messages below the offset, which retention has deleted. */
+    /**
+     * Stops tracking the messages below {@code minOffset} because retention has deleted them, and advances the consumer
+     * group's progress to that offset.
+     */
     public void dropBelow(int queueId, long minOffset) {
         QueueDeliveryState queue = queue(queueId);
         if (minOffset > queue.progress.base()) {
@@ -647,7 +734,10 @@ public final class LeaseTable {
 
     // ---- state changes ----
 
-    /** Records that the group is done with messages, which may unblock their message groups. */
+    /**
+     * Applies and replicates a change that acknowledges or skips messages. Then rechecks the queue, because later
+     * messages with the same ordering key may now be deliverable.
+     */
     private void finish(QueueDeliveryState queue, ProgressChange done) {
         change(queue, done);
         listener.checkQueue(queue);
@@ -657,7 +747,10 @@ public final class LeaseTable {
         lease(delivery.queue, delivery.offset, 1, lease);
     }
 
-    /** Leases a range of messages, and returns the last one. */
+    /**
+     * Assigns the lease to {@code count} consecutive messages, which hides them from other consumers, and replicates
+     * that change. Returns the last of those messages.
+     */
     UnackedMessage lease(QueueDeliveryState queue, long first, int count, Lease lease) {
         UnackedMessage last = null;
         for (long offset = first; offset < first + count; offset++) {
@@ -702,7 +795,7 @@ public final class LeaseTable {
         index.remove(delivery);
     }
 
-    /** Stops tracking a message that the group has finished with. */
+    /** Stops tracking a delivered message, for example because it was acknowledged, skipped or deleted. */
     void forget(UnackedMessage delivery) {
         untrack(delivery);
         delivery.queue.deliveries.remove(delivery.offset);

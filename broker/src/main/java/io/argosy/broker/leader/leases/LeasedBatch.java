@@ -4,7 +4,10 @@ import io.argosy.broker.state.group.Lease;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The messages leased to one receive request, as ranges of offsets that each share a lease. */
+/**
+ * The messages that were selected for one receive request and leased to its consumer. They are stored as ranges of
+ * consecutive offsets that share a lease.
+ */
 public final class LeasedBatch {
 
     /** A range of {@code count} consecutive offsets in a queue that share a lease. */
@@ -15,8 +18,8 @@ public final class LeasedBatch {
     private int messages;
 
     /**
-     * @param repeated whether this repeats an earlier response that may have arrived, so that its leases must not be
-     *     undone
+     * @param repeated whether these messages are being resent to a client that retried its request. The first response
+     *     may have arrived, so the messages must not be given to other consumers if this one fails.
      */
     LeasedBatch(boolean repeated) {
         this.repeated = repeated;
@@ -38,7 +41,7 @@ public final class LeasedBatch {
         return messages;
     }
 
-    /** Returns the key of the receive request; 0 if the client never retries a request. */
+    /** Returns the key that identifies the receive request and its retries; 0 if the client never retries a request. */
     long attemptKey() {
         return slices.get(0).lease().attemptKey();
     }

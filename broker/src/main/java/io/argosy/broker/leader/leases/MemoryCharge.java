@@ -3,8 +3,9 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 
 /**
- * Tracks the bytes that one {@link SubscriptionDispatcher} has reserved in the leader's memory budget. Closing releases
- * all of them, and later charges are ignored. Used on the event loop only.
+ * Tracks the bytes that one consumer group's delivery state for one topic has reserved in the
+ * {@link LeaderMemoryBudget}. Closing this object releases all of those bytes, and later charges are ignored. Used on
+ * the event loop only.
  */
 final class MemoryCharge {
 
@@ -18,7 +19,7 @@ final class MemoryCharge {
         this.account = account;
     }
 
-    /** Charges the current and all future bytes to this user. */
+    /** Counts the bytes reserved so far, and all future ones, toward this user's share of the leader's memory limit. */
     void chargeTo(String user) {
         LeaderMemoryBudget.Account next = whole.of(user);
         if (!closed) {
@@ -28,12 +29,18 @@ final class MemoryCharge {
         account = next;
     }
 
-    /** Returns whether the memory is exhausted. The subscription may then use only its guaranteed minimum. */
+    /**
+     * Returns whether the leader's memory limit for this kind of data is reached. The caller may then track only a
+     * small, fixed amount of such data.
+     */
     boolean isFull() {
         return account.isFull();
     }
 
-    /** Charges bytes that are already in use, even beyond the limit. Callers check {@link #isFull} beforehand. */
+    /**
+     * Counts additional bytes against the leader's memory limit. This always succeeds, even beyond the limit, because
+     * the bytes are already allocated. Callers check {@link #isFull} before they allocate.
+     */
     void take(long more) {
         if (!closed && more != 0) {
             bytes += more;

@@ -3,7 +3,8 @@ package io.argosy.broker.leader.leases;
 import io.argosy.broker.state.command.RetainedFilter;
 
 /**
- * A message filter whose consumers have all left, with the backlog that is kept in case they return.
+ * A message filter that no connected consumer uses any more, and the number of matching messages that are kept in case
+ * such a consumer returns.
  *
  * @param messages the number of unacknowledged messages that match the filter
  * @param more whether counting stopped early, so that there may be more messages

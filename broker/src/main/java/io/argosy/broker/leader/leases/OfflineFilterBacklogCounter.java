@@ -17,23 +17,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts, for operators, the backlog of filters that no consumer currently uses. It reads this replica's applied state.
- * Used by one thread at a time.
+ * Counts the unacknowledged messages that a consumer group keeps for message filters that no connected consumer uses,
+ * so that operators can see this backlog. It reads this replica's copy of the replicated state. Used by one thread at a
+ * time.
  */
 public final class OfflineFilterBacklogCounter {
 
     private static final Logger log = LoggerFactory.getLogger(OfflineFilterBacklogCounter.class);
 
-    /** The number of messages at which counting stops for one filter. */
+    /** Counting of a filter's backlog stops once this many matching messages are found. */
     private static final int COUNTED_MAX = 10_000;
 
-    /** Maximum number of scans per request, for all filters together. Each scan reads a few megabytes at most. */
+    /**
+     * The maximum number of queue scans for one operator request, for all filters together. Each scan reads a few
+     * megabytes at most.
+     */
     private static final int SCANS_MAX = 64;
 
     private static final int MATCHES_MAX = 1024;
     private static final long BYTES_MAX = 4 << 20;
 
-    /** The running count for one filter in one topic, with the queues that remain to be scanned. */
+    /**
+     * The number of backlog messages counted so far for one filter in one topic, and the queues that remain to be
+     * scanned.
+     */
     private static final class FilterCount {
         final TopicView topic;
         final RetainedFilter kept;
@@ -64,8 +71,8 @@ public final class OfflineFilterBacklogCounter {
     }
 
     /**
-     * Counts the backlog of each filter that the group retains although no consumer uses it. Responds immediately if
-     * there is no such filter. Thread-safe.
+     * Counts the backlog of each message filter that is still in effect for the consumer group although no connected
+     * consumer uses it. Responds immediately if there is no such filter. Thread-safe.
      */
     public static void count(LeaseContext leases, String group, Consumer<List<OfflineFilterBacklog>> answer) {
         OfflineFilterBacklogCounter kept = new OfflineFilterBacklogCounter(leases, group, answer);
@@ -80,8 +87,9 @@ public final class OfflineFilterBacklogCounter {
     }
 
     /**
-     * Returns the number of filters that the group retains in the topic although no consumer uses them. Returns 0 while
-     * the consumers' filters are unknown, as after a leader change. Reads no messages. Thread-safe.
+     * Returns how many of the consumer group's message filters for the topic are still in effect although no connected
+     * consumer uses them. Returns 0 while the connected consumers' filters are unknown, as after a leader change. Reads
+     * no messages. Thread-safe.
      */
     public static int filters(LeaseContext leases, String group, TopicView topic) {
         int found = find(leases, group, topic).size();

@@ -14,24 +14,27 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks a subscription's absent filters. A filter is absent when its last consumer has left. It still applies for a
- * while, so that its messages are not skipped.
+ * Tracks the message filters that one consumer group used for one topic but that no connected consumer uses any more
+ * (absent filters). Such a filter stays in effect for a while, so that the messages that match it are not skipped.
  *
- * <p>For the next leader, a filter is replicated when it is first used, when its use ends, and periodically in between.
- * Nothing is replicated while all clients accept all messages. Runs on the event loop.
+ * <p>So that the next leader knows the filters, each is replicated when it is first used, when its use ends, and
+ * periodically in between. Nothing is replicated while no consumer of the group uses a filter. Runs on the event loop.
  */
 final class OfflineFilterTracker {
 
     /**
-     * The initial delay before a filter is proposed again, by which time the first proposal is committed or lost. The
-     * delay doubles each time, because the state machine stores a limited number of filters and may never keep this
-     * one.
+     * The initial delay before an attempt to replicate a consumer's filter is repeated. By then, the previous attempt
+     * has been committed or lost. The delay doubles each time, because the replicated state holds a limited number of
+     * filters and may never accept this one.
      */
     private static final long RETRY_MILLIS = TimeUnit.SECONDS.toMillis(2);
 
     private static final long RETRY_MILLIS_MAX = TimeUnit.HOURS.toMillis(1);
 
-    /** How many times per retention period a filter in use is replicated again. */
+    /**
+     * An unused message filter stays in effect for a configured period. While a filter is in use, its time of last use
+     * is replicated this many times per such period.
+     */
     private static final int REFRESHES = 24;
 
     private static final long REFRESH_MILLIS_MIN = TimeUnit.SECONDS.toMillis(10);
@@ -40,9 +43,12 @@ final class OfflineFilterTracker {
     private final int topicId;
     private final LeaseContext context;
 
-    /** The time when each filter was last in use. A filter is removed once it is known that no client uses it. */
+    /**
+     * The time when this leader last saw each message filter in use. An entry is removed once it is certain that no
+     * client uses the filter.
+     */
     private final Map<MessageFilter, Long> seen = new HashMap<>();
-    /** The times of last use that are not replicated yet. */
+    /** For each message filter, the time of its last use, if that time has not been replicated yet. */
     private final Map<MessageFilter, Long> pending = new HashMap<>();
 
     private long nextTryMillis;
@@ -59,23 +65,28 @@ final class OfflineFilterTracker {
     }
 
     /**
-     * Returns whether an unused filter has expired. After a leader failure, the stored time of last use can be one
-     * refresh interval too old. That interval is therefore added, so that a filter never expires too early.
+     * Returns whether a message filter has been unused for longer than {@code keepMillis}. The time of last use is
+     * replicated only periodically, so after a leader failure it can be one such interval too old. That interval is
+     * added, so that a filter never expires too early.
      */
     static boolean isExpired(long usedMillis, long nowMillis, long keepMillis) {
         return nowMillis - usedMillis >= keepMillis + refreshMillis(keepMillis);
     }
 
-    /** Returns the interval at which a filter in use is replicated again; one hour with the default retention. */
+    /**
+     * Returns how often the time of last use is replicated for a message filter that is in use. With the default value
+     * of {@code keepMillis}, this is once an hour.
+     */
     private static long refreshMillis(long keepMillis) {
         return Math.max(keepMillis / REFRESHES, REFRESH_MILLIS_MIN);
     }
 
     /**
-     * Returns the filters that still apply although no client uses them, and replicates any changes.
+     * Returns the message filters that are still in effect although no client uses them any more. Also replicates the
+     * filters' times of last use where necessary.
      *
      * @param now the filters that clients are known to use
-     * @param complete whether the filters of all clients are known
+     * @param complete whether the filters of all the consumer group's clients are known
      */
     Set<MessageFilter> update(Set<MessageFilter> now, boolean complete) {
         if (!context.policies().filtersAreKept()) {
@@ -114,7 +125,10 @@ final class OfflineFilterTracker {
         return absent;
     }
 
-    /** Returns the replicated time of last use of each filter. */
+    /**
+     * Returns each of the consumer group's stored message filters with the time when a consumer last used it, according
+     * to the replicated state.
+     */
     private Map<MessageFilter, Long> stored() {
         Map<MessageFilter, Long> stored = new HashMap<>();
         for (RetainedFilter kept : context.applied().keptFilters(group, topicId)) {
@@ -136,8 +150,8 @@ final class OfflineFilterTracker {
             news.sort(RetainedFilter.BY_EXPRESSION);
             context.proposals().propose(new StoreConsumerFilters(nowMillis, group, topicId, news), outcome -> {
                 if (outcome.isDone()) {
-                    // Drop the local copies of the applied times, so that they do not override an operator's removal of
-                    // a filter.
+                    // The filters' times of last use are now replicated, so drop the local copies. Otherwise they would
+                    // bring back a filter that an operator removes later.
                     context.loop().execute(() -> told.forEach(pending::remove));
                 }
             });
@@ -148,7 +162,10 @@ final class OfflineFilterTracker {
         return new RetainedFilter(filter.isOfSql(), filter.expression(), usedMillis);
     }
 
-    /** Parses a stored filter. Returns empty if this version rejects it, in which case no client can use it either. */
+    /**
+     * Parses a message filter from the replicated state. Returns empty if this broker version considers the expression
+     * invalid, in which case no client can be using it either.
+     */
     static Optional<MessageFilter> parse(RetainedFilter kept) {
         try {
             return Optional.of(

@@ -7,21 +7,22 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 
 /**
- * Tracks the suspected poison messages of one queue, which may be crashing their consumers. A message becomes a suspect
- * after two failed deliveries that could not be blamed on it, as when its consumer crashed while holding several
- * messages. A consumer gets one suspect at a time, so that a crash identifies the cause. Runs on the event loop.
+ * Tracks the messages of one queue that are suspected of crashing their consumers (poison messages). A message becomes
+ * a suspect after two failed deliveries with an unclear cause, such as a consumer crash while it was processing several
+ * messages. A consumer then gets only one suspect at a time, so that another crash identifies the cause. Runs on the
+ * event loop.
  */
 final class PoisonMessageDetector {
 
     /**
-     * The number of failed deliveries without a known cause after which a message is a suspected poison message. A
-     * single failure may be chance, so the messages are then still redelivered immediately and together.
+     * The number of failed deliveries with an unclear cause after which a message is suspected of crashing its
+     * consumers. One such failure may be chance, so it does not yet restrict how the message is redelivered.
      */
     private static final int EXCUSED_MIN = 2;
 
     /**
-     * Orders suspected poison messages so that the one with the most failed attempts is delivered first. It is the
-     * likeliest cause, and the others wait for its result.
+     * Ranks the messages that are suspected of crashing consumers. The one with the most failed delivery attempts is
+     * the likeliest cause, so it is tested first while the others wait.
      */
     private static final Comparator<UnackedMessage> LIKELY = Comparator.comparingInt(
                     (UnackedMessage delivery) -> delivery.lease.attempt())
@@ -44,14 +45,17 @@ final class PoisonMessageDetector {
         }
     }
 
-    /** Removes a message that the group has finished with. */
+    /** Stops suspecting a message of crashing consumers, because it was acknowledged, skipped or deleted. */
     void forget(UnackedMessage delivery) {
         if (isSuspect(delivery)) {
             suspects.remove(delivery);
         }
     }
 
-    /** Returns the suspected poison message that the consumer may get next, if there is one. */
+    /**
+     * Returns the next message to redeliver to this consumer from among those that are suspected of crashing consumers.
+     * Returns empty if there is none, or if the consumer is still being tested with another one.
+     */
     Optional<UnackedMessage> next(String clientId, LongPredicate wanted) {
         if (suspects.isEmpty() || consumers.isInTrial(clientId)) {
             return Optional.empty();
@@ -62,10 +66,11 @@ final class PoisonMessageDetector {
     }
 
     /**
-     * Returns whether the consumer may get the message. If it is a suspected poison message, this also starts to
-     * observe the consumer for a crash.
+     * Returns whether the message may be delivered to the consumer now. A message that is suspected of crashing
+     * consumers may be delivered only if it is {@code chosen} and the consumer has no other suspected message. The
+     * consumer is then watched for a crash.
      *
-     * @param chosen the suspect that {@link #next} returned
+     * @param chosen the suspected message that {@link #next} selected for this consumer
      */
     boolean mayTry(UnackedMessage delivery, String clientId, Optional<UnackedMessage> chosen) {
         if (!isSuspect(delivery)) {

@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Batches consumer progress changes into log entries. While one entry is in flight, changes collect for the next, so
- * they are committed in the order of the leader's decisions and a thousand acknowledgements can share one entry. Runs
- * on the event loop.
+ * Batches changes of consumer progress, such as leases and acknowledgements, into Raft log entries. Only one entry is
+ * in flight at a time, and new changes are collected for the next. The changes are thus committed in the order in which
+ * the leader made them, and a thousand acknowledgements can share one entry. Runs on the event loop.
  *
- * <p>If the log is busy, the same entry is retried, so the leader never has to undo a decision during its term. Waiting
- * callers are notified after a timeout.
+ * <p>If the log temporarily rejects an entry, the same entry is retried, so the leader never has to undo a change
+ * during its term. Callers that wait for the commit are told after a timeout that the log is busy.
  */
 public final class ProgressReplicator {
 
@@ -31,14 +31,14 @@ public final class ProgressReplicator {
     public static final Outcome<?> NOT_LEADER = new Outcome.NotLeader<>(Optional.empty());
 
     /**
-     * Maximum number of changes in one entry. At no more than about 100 bytes each, they stay far below the entry size
-     * limit.
+     * The maximum number of consumer progress changes in one Raft log entry. At no more than about 100 bytes each, they
+     * stay far below the entry size limit.
      */
     private static final int CHANGES_PER_ENTRY = 20_000;
 
     /**
-     * When an entry is filled, a change with a failure reason counts as this many changes, because the reason can have
-     * 900 bytes.
+     * A progress change that includes a consumer's failure reason counts as this many changes toward the limit per log
+     * entry, because the reason can be up to 900 bytes long.
      */
     private static final int FAILURE_WEIGHT = 10;
 
@@ -64,15 +64,16 @@ public final class ProgressReplicator {
     }
 
     /**
-     * Sets the listener for a possibly lost entry, after which the leader's in-memory state may differ from the log.
+     * Sets the listener that runs when a log entry with consumer progress may not have been committed. The leader's
+     * in-memory state may then differ from the replicated state.
      */
     public void onLost(Runnable listener) {
         onLost = listener;
     }
 
     /**
-     * Replicates a change after a batching delay of at most {@link ConsumeConfig#LEASE_LINGER}. It is included in any
-     * entry that is proposed sooner.
+     * Queues a change of consumer progress for replication within {@link ConsumeConfig#LEASE_LINGER}, so that it can be
+     * batched with others. If a log entry is proposed sooner, it includes this change.
      */
     public void later(GroupQueueKey queue, ProgressChange change) {
         add(queue, change);
@@ -84,7 +85,10 @@ public final class ProgressReplicator {
         startDelay();
     }
 
-    /** Replicates a change with the next entry. */
+    /**
+     * Queues a change of consumer progress for replication without a batching delay. It is proposed as soon as no other
+     * log entry with such changes is in flight.
+     */
     public void now(GroupQueueKey queue, ProgressChange change) {
         add(queue, change);
         urgent = true;
@@ -101,8 +105,9 @@ public final class ProgressReplicator {
     }
 
     /**
-     * Calls the listener once all changes so far are committed; immediately if they already are. After
-     * {@link Outcome.Later}, the changes are still proposed and take effect unless the leader changes.
+     * Calls the listener once all consumer progress changes made so far are committed, or immediately if they already
+     * are. If the listener gets the outcome {@code Busy}, the changes are still being retried, and take effect unless
+     * the leader changes.
      */
     public void onCommit(Consumer<Outcome<?>> listener) {
         if (pending.isEmpty() && pendingGroups.isEmpty()) {
@@ -117,7 +122,10 @@ public final class ProgressReplicator {
         pendingListeners.add(listener);
     }
 
-    /** Returns the error for requests that arrive while the proposer is {@link #overloaded}. */
+    /**
+     * Returns the retryable error for consumer requests that arrive while too many progress changes are waiting to be
+     * replicated (see {@link #overloaded}).
+     */
     public static BrokerError overloadError() {
         return BrokerError.later("too many changes are waiting to be replicated");
     }
@@ -126,14 +134,20 @@ public final class ProgressReplicator {
         return pending.size() >= ConsumeConfig.PENDING_MAX;
     }
 
-    /** Proposes the pending changes if they are due. Called at the end of each event loop iteration. */
+    /**
+     * Proposes the collected consumer progress changes as one log entry, unless their batching delay is still running
+     * or another entry is in flight. Called at the end of each event loop iteration.
+     */
     public void flush() {
         if (urgent && inFlight.isEmpty()) {
             propose();
         }
     }
 
-    /** Discards the pending changes, because this replica is no longer the leader. */
+    /**
+     * Discards the consumer progress changes that have not been proposed yet, because this replica is no longer the
+     * leader.
+     */
     void abandon() {
         pending = new ArrayList<>();
         pendingGroups = new LinkedHashSet<>();
@@ -145,7 +159,8 @@ public final class ProgressReplicator {
     }
 
     /**
-     * Runs the action once no entry is in flight, so that this replica's proposals from an earlier term are resolved.
+     * Runs the action once no log entry with consumer progress is in flight. A re-elected leader uses this to wait
+     * until the outcome of its proposal from an earlier term is known.
      */
     void whenIdle(Runnable action) {
         if (inFlight.isEmpty()) {
@@ -180,14 +195,15 @@ public final class ProgressReplicator {
         UpdateConsumerProgress command =
                 new UpdateConsumerProgress(clock.millis(), List.copyOf(pendingGroups), changes);
         pendingGroups = new LinkedHashSet<>();
-        // The listeners wait for the entry that contains the last pending change.
+        // If some changes did not fit in this log entry, the commit listeners keep waiting for the later entry that
+        // contains the last of them.
         List<Consumer<Outcome<?>>> answers = pending.isEmpty() ? takeAnswers() : new ArrayList<>();
         InFlightEntry entry = new InFlightEntry(command.encode(), answers, loop.nanoTime());
         inFlight = Optional.of(entry);
         send(entry);
     }
 
-    /** Returns how many of the changes fit in one entry. */
+    /** Returns how many progress changes from the start of the list fit in one Raft log entry. */
     private static int fitting(List<QueueChange> changes) {
         int count = 0;
         for (int weight = 0; weight < CHANGES_PER_ENTRY && count < changes.size(); count++) {
@@ -199,7 +215,9 @@ public final class ProgressReplicator {
     }
 
     /**
-     * Returns where to split the changes. A seek and the following changes of its queue must be committed atomically.
+     * Returns the index at which to split the progress changes between this log entry and the next. The split is moved
+     * earlier if it would separate an offset reset from the following changes to the same queue, because they must be
+     * committed atomically.
      */
     private static int endOfEntry(List<QueueChange> changes, int fitting) {
         GroupQueueKey queue = changes.get(fitting).queue();

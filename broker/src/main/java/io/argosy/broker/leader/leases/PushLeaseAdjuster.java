@@ -8,26 +8,31 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Extends and shortens the leases that push consumers of one consumer group hold in one topic (docs/adr/0027).
+ * Extends and shortens the leases on the messages that one consumer group's push consumers have received from one topic
+ * (docs/adr/0027). A message is redelivered when its lease expires.
  *
  * <p>A lease expires unless its consumer renews it by receipt handle. Polls and open connections do not extend it,
  * because they do not show whether the consumer is still working on the message or never received it.
  *
- * <p>Some consumers cannot renew. To redeliver their lost messages sooner, a lease counts as unconfirmed until it is
- * renewed or is {@link #UNCONFIRMED} old. When a connection of its consumer ends or the leader changes, an unconfirmed
- * lease is cut to {@link #SHORTENED}. A loss that this rule misses is still recovered at the acknowledgement timeout.
+ * <p>Some consumers cannot renew leases, so their leases are long. To redeliver lost messages sooner, a lease counts as
+ * unconfirmed until it is renewed or is older than {@link #UNCONFIRMED}. When a connection of its consumer ends or the
+ * leader changes, an unconfirmed lease is cut to {@link #SHORTENED}. A lost message that this rule misses is still
+ * redelivered after the acknowledgement timeout.
  *
  * <p>All methods run on the event loop.
  */
 public final class PushLeaseAdjuster {
 
     /**
-     * How long a new lease stays unconfirmed, meaning that its response may still turn out to be lost. A dead
-     * connection is detected within this time: it is pinged once a minute and has 20 s to respond.
+     * How long after sending a message to a push consumer the broker still considers that the response may have been
+     * lost. A dead connection is detected within this time, because it is pinged once a minute and has 20 s to respond.
      */
     static final Duration UNCONFIRMED = Duration.ofSeconds(90);
 
-    /** The time that a consumer has left to acknowledge a message whose response may be lost. */
+    /**
+     * If the response that carried a message to a push consumer may have been lost, the message is redelivered unless
+     * it is acknowledged within this time.
+     */
     static final Duration SHORTENED = Duration.ofSeconds(30);
 
     private final LeaseTable held;
@@ -41,10 +46,11 @@ public final class PushLeaseAdjuster {
     }
 
     /**
-     * Extends a lease to {@link LeaseRenewalTerms#LEASE} from now. This includes a lease from before an offset reset, which
-     * must block its message group for as long as the consumer works on the message.
+     * Extends a push consumer's lease on a message, so that it expires {@link LeaseRenewalTerms#LEASE} from now. This
+     * also works for a message that was delivered before an offset reset, because it must block later messages with the
+     * same ordering key while the consumer is processing it.
      *
-     * @return false if the lease has ended
+     * @return false if the lease has already ended
      */
     public boolean renew(ReceiptHandle handle, String clientId, long nowMillis) {
         if (!handle.autoRenew() || !held.owns(handle)) {
@@ -67,15 +73,16 @@ public final class PushLeaseAdjuster {
         if (held.validate(handle, nowMillis) != LeaseTable.HandleStatus.VALID) {
             return false;
         }
-        // An earlier leader delivered the message and failed before the lease reached the log.
+        // The receipt handle is valid but has no lease on record, because an earlier leader delivered the message and
+        // failed before it replicated the lease. Create the lease now.
         Lease lease = new Lease(handle.attempt(), untilMillis, handle.nonce(), clientId, 0, Lease.Kind.RENEWABLE, "");
         held.lease(held.queue(handle.queueId()), handle.offset(), 1, lease);
         return true;
     }
 
     /**
-     * Marks leases as confirmed once they are so old that a lost response would have been noticed. Call it every few
-     * seconds.
+     * Marks messages as received by their push consumers if they were sent so long ago that a lost response would have
+     * been noticed. A later disconnection then no longer shortens their leases. Call this method every few seconds.
      */
     void confirmOld() {
         long nowNanos = consumers.nanoTime();
@@ -83,13 +90,20 @@ public final class PushLeaseAdjuster {
                 .forEach(known -> held.lease(known, known.lease.confirmed()));
     }
 
-    /** Returns the delivery time of each unconfirmed lease by its nonce. The log does not store these times. */
+    /**
+     * Returns when each recently delivered message that may not have reached its consumer was sent, keyed by the nonce
+     * (ID) of its lease. These times exist only in memory, so the caller must save them before it discards the lease
+     * table.
+     */
     Map<Long, Long> deliveryNanos() {
         return index.unexpired(known -> known.lease.isUnconfirmed()).stream()
                 .collect(Collectors.toMap(known -> known.lease.handleNonce(), known -> known.leasedNanos, Math::max));
     }
 
-    /** Restores the {@link #deliveryNanos} of the same subscription, which was closed earlier in this term. */
+    /**
+     * Restores the send times of recently delivered messages after the lease table was rebuilt within the same Raft
+     * term. The argument is the result of {@link #deliveryNanos} for the previous table.
+     */
     void restoreDeliveryNanos(Map<Long, Long> nanosByNonce) {
         index.unexpired(known -> known.lease.isUnconfirmed())
                 .forEach(known ->
@@ -98,9 +112,10 @@ public final class PushLeaseAdjuster {
     }
 
     /**
-     * Shortens the unconfirmed leases of a client, if one of its connections has ended since its last poll.
+     * Shortens the leases of the messages that were recently sent to a client, if one of its connections has ended
+     * since its last poll. Those messages may have been lost, and are then redelivered sooner.
      *
-     * @return whether the client has such an ended connection and holds a message
+     * @return whether the client has lost a connection and has unacknowledged messages
      */
     boolean shortenIfDisconnected(String clientId, long nowMillis) {
         Optional<Duration> ago = consumers.disconnectedFor(clientId);
@@ -114,7 +129,10 @@ public final class PushLeaseAdjuster {
         return true;
     }
 
-    /** Shortens the leases of messages that did not fit into the response to a retried request. */
+    /**
+     * Shortens the leases of messages that were in the first response to a receive request, but did not fit into the
+     * response to its retry. The consumer may never have received them, so they should be redelivered soon.
+     */
     public void leftOut(LeasedBatch.LeasedRange slice, long nowMillis) {
         held.followClock(nowMillis);
         held.of(slice).stream()
@@ -123,11 +141,12 @@ public final class PushLeaseAdjuster {
     }
 
     /**
-     * Adjusts the leases that earlier leaders granted, because their responses may have been lost and consumers could
-     * not renew while there was no leader. Call it once per term.
+     * Adjusts the message leases that this leader has inherited from earlier leaders. Leases of recently sent messages
+     * are shortened, because the responses may have been lost. Renewable leases are extended, because consumers could
+     * not renew them while there was no leader. Call this once per Raft term.
      *
      * @param beganMillis when this leader began to serve consumers
-     * @param graceEndMillis the time until which renewable leases last at least
+     * @param graceEndMillis the earliest time at which a renewable lease may expire
      */
     void takeOver(long beganMillis, long graceEndMillis) {
         for (UnackedMessage known : index.unexpired(each -> !consumers.isOfThisTerm(each.lease))) {

@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The leader's state of one queue in a {@link SubscriptionDispatcher}: the group's progress, including unreplicated changes, and
- * the messages that can be delivered.
+ * The leader's in-memory delivery state for one consumer group in one queue. It has the group's progress, including
+ * changes that are not replicated yet, and the messages that can be delivered next. A {@link SubscriptionDispatcher}
+ * has one instance per queue.
  */
 public final class QueueDeliveryState {
 
@@ -20,42 +21,49 @@ public final class QueueDeliveryState {
     /** The messages that are waiting for redelivery. */
     final NavigableMap<Long, UnackedMessage> due = new TreeMap<>();
 
-    /** The offset of the last message that was redelivered as a test during a {@link FailingConsumerBackoff}. */
+    /**
+     * The offset of the message that was last redelivered to test whether a failing consumer group has recovered (see
+     * {@link FailingConsumerBackoff}).
+     */
     long tried = -1;
 
     /**
-     * The offset of the last new message that a backoff delivered as a test, if it was the queue's newest message;
-     * otherwise -1.
+     * The offset of the queue's newest message, if it was just delivered to test whether a failing consumer group has
+     * recovered; otherwise -1.
      */
     long triedNewest = -1;
 
     final PoisonMessageDetector poison;
-    /** The offset after the last applied message. */
+    /** The queue's end offset, which is one past the last committed message that this replica has applied. */
     long end;
-    /** Whether the queue is in the subscription's round-robin list of queues with messages. */
+    /** Whether this queue is in the dispatcher's round-robin list of queues that may have messages to deliver. */
     boolean listed;
     /**
-     * The offset below which all messages that match no filter have been skipped. It is valid only while the set of
-     * filters is unchanged, which {@link #generation} tracks.
+     * The offset below which every message that matches no consumer's filter has already been skipped. It is reset when
+     * the consumer group's set of filters changes, which {@link #generation} detects.
      */
     long settled;
 
     int generation;
     /**
-     * In an ordered topic, the offset below which a message blocks its message group only if a connected consumer's
-     * filter ({@link #present}) matches it.
+     * In a FIFO topic, the offset up to which messages have been tested against the filters of the connected consumers
+     * ({@link #present}). A message below it that matches none of them does not block later messages with the same
+     * ordering key.
      */
     long asideBelow;
 
     List<FilterMatchOffsets> present = List.of();
     /**
-     * The lowest unacknowledged offset at the time when filter scans were last triggered, so that they are triggered
-     * only once for that offset.
+     * The lowest unacknowledged offset at the time when the search for messages that match the consumers' filters was
+     * last started. It prevents starting that search twice for the same offset.
      */
     long evaluatedAt = -1;
-    /** The memory that is currently charged for the acknowledgements above the base of {@link #progress}. */
+    /**
+     * The bytes currently charged to the leader's memory limit for this queue's out-of-order acknowledgements (those
+     * after the first unacknowledged offset).
+     */
     long ackedBytes;
-    /** The message groups; empty unless the topic is ordered. */
+    /** The scheduler that delivers messages with the same ordering key in order; empty unless the topic is FIFO. */
     final Optional<FifoDeliveryScheduler> groups;
 
     QueueDeliveryState(
@@ -76,8 +84,8 @@ public final class QueueDeliveryState {
     }
 
     /**
-     * Returns whether the message is held back without blocking its message group, because it matches no connected
-     * consumer's filter.
+     * Returns whether the message is set aside because it matches no connected consumer's filter. Such a message does
+     * not block later messages with the same ordering key.
      */
     private boolean isAside(long offset) {
         if (offset >= asideBelow) {
@@ -92,16 +100,16 @@ public final class QueueDeliveryState {
     }
 
     /**
-     * Returns whether a newly seen filter may match messages that are held back because no connected consumer's filter
-     * matched them.
+     * Returns whether the given filter is new and may therefore match messages that were set aside because no connected
+     * consumer's filter matched them.
      */
     boolean isAsideFor(MessageFilter filter) {
         return asideBelow > 0 && present.stream().noneMatch(ahead -> ahead.filter.equals(filter) && !ahead.isDropped());
     }
 
     /**
-     * Makes the messages that no connected consumer's filter matched eligible for delivery again, because a filter may
-     * match them now.
+     * Makes the messages that were set aside, because no connected consumer's filter matched them, eligible for
+     * delivery again. Call this when a new filter may match them.
      */
     void restoreAside() {
         if (asideBelow > 0) {

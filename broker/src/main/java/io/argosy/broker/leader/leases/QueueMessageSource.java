@@ -8,7 +8,7 @@ import io.argosy.broker.state.queue.StoredMessage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Reads the applied messages of queues on this replica. Thread-safe; methods may block on the store. */
+/** Reads the committed messages of queues on this replica. Thread-safe; methods may block on the state store. */
 public interface QueueMessageSource extends QueueOffsetRanges {
 
     /** Returns the first offset stored at or after the time, or {@link #maxOffset} if there is none. */
@@ -26,13 +26,17 @@ public interface QueueMessageSource extends QueueOffsetRanges {
     }
 
     /**
-     * Visits the tag hashes of up to {@code messagesMax} messages from the offset, in order, using only the index.
+     * Calls the visitor with the tag hash of each of up to {@code messagesMax} messages, in order, starting at the
+     * offset. Reads only the queue index, not the messages.
      *
      * @return the offset after the last visited message, or the given offset if there is none
      */
     long tags(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
 
-    /** Visits the message group hashes in the same way as {@link #tags}. */
+    /**
+     * Like {@link #tags}, but passes the visitor the hash of each message's message group (ordering key) instead of its
+     * tag hash.
+     */
     long groups(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
 
     static QueueMessageSource of(QueueIndex index, QueueReader reader) {

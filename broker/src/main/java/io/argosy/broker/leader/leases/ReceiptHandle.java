@@ -41,7 +41,7 @@ public record ReceiptHandle(
     private static final byte VERSION = 1;
     private static final int SIZE_BYTES = 50;
     private static final int CHECKED_BYTES = SIZE_BYTES - 4;
-    /** The length of every encoded handle. Text of another length is rejected without decoding. */
+    /** The length of every Base64-encoded receipt handle. Text of another length is rejected without decoding it. */
     private static final int TEXT_LENGTH = (SIZE_BYTES * 8 + 5) / 6;
 
     private static final int TIME_BITS = 44;
@@ -58,7 +58,11 @@ public record ReceiptHandle(
                 lease.autoRenew());
     }
 
-    /** @param brokerGroup the issuing broker group, as returned by {@link HandleBrokerGroupParser#mark} */
+    /**
+     * Encodes this receipt handle as the opaque text that the consumer receives.
+     *
+     * @param brokerGroup the hash of the issuing broker group's name, from {@link HandleBrokerGroupParser#mark}
+     */
     public String encode(int brokerGroup) {
         ByteBuffer bytes = ByteBuffer.allocate(SIZE_BYTES)
                 .put(VERSION)
@@ -75,8 +79,8 @@ public record ReceiptHandle(
     }
 
     /**
-     * Decodes a handle. Returns empty if it is malformed or from another broker group, where the same topic, queue and
-     * offset identify a different message.
+     * Decodes a receipt handle. Returns empty if it is malformed or was issued by another broker group, where the same
+     * topic, queue and offset would identify a different message.
      */
     public static Optional<ReceiptHandle> decode(String text, int brokerGroup) {
         if (text.length() != TEXT_LENGTH) {

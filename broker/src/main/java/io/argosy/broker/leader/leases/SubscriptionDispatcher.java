@@ -20,15 +20,17 @@ import java.util.function.LongPredicate;
 
 /**
  * Decides which consumer gets which message, for one consumer group in one topic. {@link LeaseTable} tracks the
- * messages once they are delivered. Queues without messages cost no time. Not thread-safe; callers pass in the time.
+ * messages once they are delivered. Only queues that have messages to deliver are visited, so empty queues cost no
+ * time. Not thread-safe; callers pass in the current time.
  */
 public final class SubscriptionDispatcher implements LeaseTable.AvailabilityListener {
 
     /**
-     * The parameters of a receive request, and of the leases to grant to it.
+     * The parameters of a consumer's receive request, and of the leases that will hide the selected messages from other
+     * consumers.
      *
-     * @param onePerGroup whether to deliver at most one message per message group, because the client may process a
-     *     response's messages concurrently
+     * @param onePerGroup whether to deliver at most one message per message group (ordering key), because the client
+     *     may process the messages of a response concurrently
      */
     public record LeaseRequest(
             int messagesMax,
@@ -45,21 +47,24 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /** Selects which messages are redelivered before new ones. */
+    /** Selects which previously failed messages are redelivered before any new message is delivered. */
     private enum Redelivery {
         LOWEST,
-        /** Redelivers nothing. Used during a backoff, to test the consumers with a new message. */
+        /**
+         * Redelivers no failed message. Used while a consumer group fails on every message, to test with a new message
+         * whether it has recovered.
+         */
         NONE,
         /**
-         * Redelivers the failed messages in rotation. Used during a backoff, so that each test delivery uses another
-         * message.
+         * Redelivers the failed messages in rotation. Used while a consumer group fails on every message, so that each
+         * test of whether it has recovered uses a different message.
          */
         IN_TURN
     }
 
     /**
-     * The number of in-flight messages that a subscription can always have, so that other groups' memory use never
-     * stalls it.
+     * The number of unacknowledged messages that a consumer group may always have in a topic, even if other groups have
+     * exhausted the leader's memory for tracking them.
      */
     public static final int IN_FLIGHT_MIN = 64;
 
@@ -72,10 +77,16 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private final SubscriptionFilters selection;
     private final SubscriptionFilters.FilterEnvironment environment;
     private final Deque<QueueDeliveryState> ring = new ArrayDeque<>();
-    /** Whether the last {@link #take} stopped early because there was no memory to track more of the backlog. */
+    /**
+     * Whether the last {@link #take} delivered fewer messages than the backlog would allow, because the leader had no
+     * memory to track messages further ahead in a queue.
+     */
     private boolean backlogLimited;
 
-    /** The user of the most recent receive request, to whom the subscription's memory is charged. */
+    /**
+     * The user who sent the most recent receive request. The memory that this dispatcher uses counts toward that user's
+     * share of the leader's memory limit.
+     */
     private String chargedUser = "";
 
     SubscriptionDispatcher(
@@ -100,13 +111,14 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         this.selection = new SubscriptionFilters(environment, filteredBytes);
     }
 
-    /** Returns whether the messages of each message group are delivered sequentially. */
+    /** Returns whether the topic is FIFO, so that messages with the same ordering key are delivered in order. */
     public boolean isInOrder() {
         return inOrder;
     }
 
     /**
-     * Loads a queue's applied state. Must be called before any other use of the queue.
+     * Initializes delivery from one queue with the consumer group's replicated progress. Must be called before any
+     * other use of that queue.
      *
      * @param start the offset at which the group starts if it has never read this queue
      */
@@ -126,7 +138,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /** Makes a message available for redelivery, or skips it if no filter matches it any more. */
+    /**
+     * Handles a message whose delivery has failed: makes it available for redelivery, or skips it if it no longer
+     * matches the filter of any consumer in the group.
+     */
     @Override
     public void onRedeliverable(UnackedMessage delivery) {
         QueueDeliveryState queue = delivery.queue;
@@ -141,8 +156,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Frees memory for tracking acknowledgements if it is exhausted. To do so, it ends the leases of in-flight messages
-     * at the start of the queue that an offset reset has skipped.
+     * Frees memory if the memory for tracking out-of-order acknowledgements is exhausted. If the queue's oldest
+     * unacknowledged messages were skipped by an offset reset but are still with consumers, this stops waiting for
+     * those consumers and acknowledges the messages.
      */
     private void forgetSkipped(QueueDeliveryState queue) {
         while (held.isAckMemoryFull()) {
@@ -164,7 +180,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return selection.isSelective();
     }
 
-    /** Returns whether the in-flight limit is reached, so that only redeliveries are possible. */
+    /**
+     * Returns whether the consumer group has reached its limit of unacknowledged messages. It then gets only
+     * redeliveries and no new messages.
+     */
     boolean isFull() {
         return capacity() <= 0;
     }
@@ -177,7 +196,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 "the leader's memory for the in-flight messages of all groups is exhausted, or the user's share of it"),
         MEMORY_FOR_BACKLOG("the leader has no memory left to track the messages that follow unacknowledged ones");
 
-        /** The explanation for the operators' log. */
+        /** The text that describes this reason in the broker's warning that delivery to a consumer group is stalled. */
         final String reason;
 
         StallReason(String reason) {
@@ -185,7 +204,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
 
         /**
-         * Returns whether delivery is stalled for lack of memory, so that it can resume when other groups release some.
+         * Returns whether delivery is stalled because the leader is short of memory. Such a stall can end when other
+         * consumer groups release memory.
          */
         public boolean isOfMemory() {
             return this == MEMORY_FOR_HELD || this == MEMORY_FOR_BACKLOG;
@@ -202,32 +222,42 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return backlogLimited ? StallReason.MEMORY_FOR_BACKLOG : StallReason.NONE;
     }
 
-    /** Returns how many new messages can be delivered. Redeliveries do not add to the in-flight count. */
+    /**
+     * Returns how many more messages may be delivered for the first time before the consumer group reaches its limit of
+     * unacknowledged messages. Redeliveries are not limited, because they are already counted.
+     */
     private int capacity() {
         return (held.isFull() ? Math.min(IN_FLIGHT_MIN, config.leasesMax()) : config.leasesMax()) - held.count();
     }
 
     /**
-     * Returns how many new messages can be delivered, allowing a backoff's test delivery to exceed the in-flight limit.
-     * Otherwise a group whose in-flight messages are all poison could never recover.
+     * Returns how many more messages may be delivered for the first time. A consumer group that fails on every message
+     * may occasionally get one new test message beyond its limit of unacknowledged messages. Otherwise a group that has
+     * only poison messages outstanding could never recover.
      */
     private int capacity(Redelivery again) {
         return again == Redelivery.NONE && backoff.mayHoldOneMore() ? 1 : capacity();
     }
 
-    /** Releases the subscription's memory. */
+    /** Releases the bytes that this dispatcher has reserved in the leader's memory limit. */
     void close() {
         held.close();
         filteredBytes.close();
     }
 
-    /** Removes a departed client's filter and push leases. Its messages become visible no later than the given time. */
+    /**
+     * Handles a client that has gone away: removes its message filter and, if it is a push consumer, makes its
+     * unacknowledged messages available for redelivery no later than the given time.
+     */
     public void release(String clientId, long visibleAtMillis) {
         selection.gone(clientId);
         held.release(clientId, visibleAtMillis);
     }
 
-    /** Leases available messages up to the request's limit, from the queues in round-robin order. */
+    /**
+     * Selects the messages for a receive request and leases them to its consumer, which hides them from the rest of the
+     * consumer group. Takes messages from the topic's queues in round-robin order, up to the requested number.
+     */
     public LeasedBatch take(LeaseRequest claim) {
         chargeTo(ClientKey.user(claim.clientId));
         selection.setFilter(claim.clientId, claim.filter);
@@ -252,8 +282,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Leases one message during a backoff, to test whether the consumers have recovered. Undelivered messages are
-     * preferred, because a few poison messages would otherwise be retried forever.
+     * Selects at most one message for a consumer whose group is failing on every message, to test whether the group has
+     * recovered. A message that was never delivered is preferred, because a few poison messages would otherwise be
+     * retried forever.
      */
     private LeasedBatch trial(LeaseRequest claim) {
         if (!backoff.mayTry(claim.clientId)) {
@@ -291,9 +322,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Selects the queue's newest message for a backoff's test delivery, because testing in offset order could take days
-     * to get past a long run of poison messages. If that message fails, the next test takes the next message in order.
-     * In an ordered topic, this only selects the message group.
+     * Selects the queue's newest message to test whether a failing consumer group has recovered. Testing only in offset
+     * order could take days to get past a long sequence of poison messages. If the newest message fails too, the
+     * following test uses offset order again. In a FIFO topic, this method only chooses which ordering key is delivered
+     * next.
      */
     private void tryNewest(QueueDeliveryState queue, LeaseRequest claim, LeasedBatch handOut) {
         FilterMatchOffsets ahead = selection.of(queue, claim.filter);
@@ -338,8 +370,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Redelivers the failed messages in rotation during a backoff. Suspected poison messages rotate too: they are
-     * normally ranked by attempt count, which does not change during a backoff.
+     * Redelivers one failed message to test whether a failing consumer group has recovered, choosing a different
+     * message each time. Messages that are suspected of crashing consumers take part in this rotation. Their usual
+     * ranking by attempt count would always pick the same one, because these tests do not count as attempts.
      */
     private void giveInTurn(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
         for (Map<Long, UnackedMessage> part :
@@ -355,7 +388,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /** Redelivers the messages that are due, lowest offset first. */
+    /** Adds the queue's messages that are waiting for redelivery to the response, lowest offset first. */
     private void giveDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
         Optional<UnackedMessage> suspect = queue.poison.next(claim.clientId, wanted);
         for (Map.Entry<Long, UnackedMessage> next = queue.due.firstEntry();
@@ -391,7 +424,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         scanMore(queue, ahead);
     }
 
-    /** Leases the first pending messages of the message groups that are not blocked. */
+    /**
+     * Selects messages from a queue of a FIFO topic for a receive request. It takes the oldest undelivered messages of
+     * each message group (ordering key) that has no message in flight.
+     */
     private void takeInOrder(
             QueueDeliveryState queue,
             FifoDeliveryScheduler groups,
@@ -402,15 +438,17 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         groups.skipTo(queue.progress.nextUnacked(groups.end()));
         boolean further = groups.knowsBlockers() && takeFree(queue, groups, again, claim, handOut);
         long limit = limit(queue);
-        // During a backoff, keep scanning: every known message group may start with a poison message.
+        // While the consumer group fails on every message, keep looking for more ordering keys, because each key found
+        // so far may be blocked by a poison message.
         groups.scan(queue.progress.base(), limit, further || backoff.isActive())
                 .ifPresent(range -> environment.scanGroups(queue.ref.queueId(), range.from(), range.limit()));
         backlogLimited |= groups.end() < queue.end && (groups.end() >= limit || !groups.hasMemory());
     }
 
     /**
-     * Leases messages of the message groups that are not blocked. Returns whether the request's filter rejected some of
-     * them, in which case scanning further may find more messages for the request.
+     * Selects messages for a receive request from the message groups (ordering keys) that have no message in flight.
+     * Returns true if the response is not full and the consumer's filter rejected some candidates, in which case
+     * searching further in the queue may find more messages.
      */
     private boolean takeFree(
             QueueDeliveryState queue,
@@ -459,10 +497,12 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Applies the result of a scan for message groups.
+     * Receives the result of an index lookup that determined the message group (ordering key) of consecutive messages
+     * in a queue.
      *
      * @param minOffset the queue's oldest retained offset
-     * @param hashes the message group hashes from offset {@code first}; 0 for a message without a group
+     * @param hashes the message group hash of each message, starting at offset {@code first}; 0 for a message without a
+     *     group
      */
     void groupsScanned(int queueId, long minOffset, long first, List<Integer> hashes) {
         QueueDeliveryState queue = held.queue(queueId);
@@ -476,13 +516,19 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return !queue.progress.isAcked(offset) && queue.progress.lease(offset).isEmpty();
     }
 
-    /** Applies the result of a filter scan, which found exactly these matches below {@code end}. */
+    /**
+     * Receives the result of searching a queue for messages that match a consumer's filter. The search stopped before
+     * offset {@code end}, and {@code wanted} lists the matching offsets that it found.
+     */
     void scanned(int queueId, FilterMatchOffsets ahead, long end, List<Long> wanted) {
         ahead.scanned(end, wanted);
         evaluate(held.queue(queueId));
     }
 
-    /** Evaluates the backlog again, because the group's filters can change or become known without a new message. */
+    /**
+     * Checks the backlog of every queue against the consumer group's message filters again. This is needed because the
+     * set of filters can change, or become known, without a new message arriving.
+     */
     void reevaluate() {
         if (selection.isSelective()) {
             held.queues().stream()
@@ -502,7 +548,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         checkQueue(queue);
     }
 
-    /** Marks the messages that match no connected consumer's filter, so that they do not block their message groups. */
+    /**
+     * In a FIFO topic, sets aside the messages that match no connected consumer's filter, so that they do not block
+     * later messages with the same ordering key.
+     */
     private static void setAside(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
         if (queue.groups.isPresent()) {
             if (!queue.present.containsAll(judges.present())) {
@@ -524,11 +573,12 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Skips the messages in the range that match no filter, neither of a connected consumer nor of one that left
-     * recently.
+     * Acknowledges, without delivering them, the messages in the offset range that no consumer wants. These match
+     * neither the filter of a connected consumer nor that of a consumer that left recently.
      */
     private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges, long from, long to) {
-        // Jump over acknowledged ranges, of which there may be millions.
+        // Jump directly to the next unacknowledged offset, because millions of messages in between may already be
+        // acknowledged.
         long first = queue.progress.nextUnacked(from);
         while (first < to) {
             long wanted = judges.nextMatch(first, to);
@@ -538,8 +588,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Skips messages that are kept only for the filters of departed consumers, if memory is exhausted and they would
-     * stall the queue.
+     * Skips old messages that match only the filters of consumers that have left. This happens only if the memory for
+     * tracking out-of-order acknowledgements is exhausted, and keeping these messages would stall delivery from the
+     * queue.
      */
     private void freeMemory(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
         long before = Math.min(queue.end - config.spanMax(), judges.decidedByPresent());
@@ -552,7 +603,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /** Acknowledges a range of unmatched messages, except for those that are still leased. */
+    /**
+     * Acknowledges a range of messages that match no consumer's filter, without delivering them. Messages that a
+     * consumer is still processing are left alone.
+     */
     private void skip(QueueDeliveryState queue, long from, long to) {
         long first = from;
         for (UnackedMessage delivery :
@@ -599,8 +653,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Continues the filter scans once all known matches are acknowledged. Receive requests cannot be relied on to
-     * trigger these scans, because the remaining messages may match no filter and only need to be skipped.
+     * Searches further in the queue for messages that match the consumers' filters, once all matches found so far are
+     * acknowledged. The search cannot wait for a receive request, because the remaining messages may match no filter
+     * and must still be skipped.
      */
     private void evaluateMore(QueueDeliveryState queue) {
         long base = queue.progress.base();
@@ -611,8 +666,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Returns the offset below which messages can be delivered. Out-of-order acknowledgements take memory; once it is
-     * exhausted, delivery stays within a fixed distance of the first unacknowledged message.
+     * Returns the offset below which the queue's messages may be delivered. This is normally the end of the queue. If
+     * the memory for tracking out-of-order acknowledgements is exhausted, it is at most a fixed distance after the
+     * first unacknowledged message.
      */
     private long limit(QueueDeliveryState queue) {
         return held.isAckMemoryFull() ? Math.min(queue.end, queue.progress.base() + config.spanMax()) : queue.end;

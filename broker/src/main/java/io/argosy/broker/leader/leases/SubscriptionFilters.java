@@ -11,20 +11,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tracks the filters of one subscription and their matches in each queue. It costs nothing while all clients accept all
- * messages. Runs on the event loop.
+ * Tracks the message filters that one consumer group uses for one topic, and which messages of each queue match them.
+ * It costs nothing while no client uses a filter. Runs on the event loop.
  *
- * <p>A filter is <i>present</i> while a client uses it, and <i>absent</i> for a retention period after that. A message
- * that matches neither kind is skipped as if it were acknowledged. Any other message waits for a client with a matching
- * filter. A message that only absent filters match blocks nothing.
+ * <p>A filter is <i>present</i> while a client uses it, and <i>absent</i> for a configured period after that. A message
+ * that matches no present or absent filter is skipped as if it were acknowledged. Any other message waits for a client
+ * with a matching filter. A message that matches only absent filters does not block the delivery of later messages.
  */
 final class SubscriptionFilters {
 
     /**
-     * The filters that apply to a subscription.
+     * The message filters that are in effect for one consumer group in one topic.
      *
      * @param present the filters of live clients
-     * @param absent the retained filters that no client currently uses
+     * @param absent the filters that no client uses any more, but that stay in effect for a while in case their clients
+     *     return
      */
     record ActiveFilters(Set<MessageFilter> present, Set<MessageFilter> absent) {
 
@@ -34,49 +35,58 @@ final class SubscriptionFilters {
         }
 
         /**
-         * Copies a set and keeps its order. The order of {@link Set#copyOf} varies by process, which would be
-         * nondeterministic.
+         * Returns an unmodifiable copy of the set with the same iteration order. {@link Set#copyOf} is not used,
+         * because its order differs from one JVM run to the next.
          */
         private static Set<MessageFilter> inOrder(Set<MessageFilter> filters) {
             return filters.isEmpty() ? Set.of() : Collections.unmodifiableSet(new LinkedHashSet<>(filters));
         }
     }
 
-    /** Supplies the group's filters, runs scans and reports skipped messages. */
+    /**
+     * The services that filtered delivery needs: it supplies the consumer group's message filters, searches queues for
+     * matching messages, and reports skipped messages.
+     */
     interface FilterEnvironment {
 
         /**
-         * Returns the filters of all the group's clients that read the topic; empty while those of some client are
-         * unknown.
+         * Returns the message filters of all clients in the consumer group that read the topic. Returns empty while the
+         * filter of some client is unknown.
          *
          * @param asked the filters from the clients' latest receive requests
          */
         Optional<ActiveFilters> activeFilters(Collection<MessageFilter> asked);
 
-        /** Records that a client receives without a filter. */
+        /** Records that a client of the consumer group subscribes to all messages of the topic, without a filter. */
         void askedForAll();
 
-        /** Scans from the end of the known matches up to the limit, and reports to {@link SubscriptionDispatcher#scanned}. */
+        /**
+         * Searches the queue for more messages that match a filter, from where the last search ended up to offset
+         * {@code limit}. The result is passed asynchronously to {@link SubscriptionDispatcher#scanned}.
+         */
         void scan(int queueId, FilterMatchOffsets ahead, long limit);
 
-        /** Scans the message groups of a range, and reports to {@link SubscriptionDispatcher#groupsScanned}. */
+        /**
+         * Looks up the message group (ordering key) of each message in an offset range. The result is passed
+         * asynchronously to {@link SubscriptionDispatcher#groupsScanned}.
+         */
         void scanGroups(int queueId, long from, long limit);
 
         /** Reports that a message is skipped instead of redelivered, because no filter matches it any more. */
         void dropped(int queueId, long offset);
 
         /**
-         * Reports that, for lack of memory, messages below the offset are no longer kept for the filters of departed
-         * consumers.
+         * Reports that messages below offset {@code before} were skipped for lack of memory. They had been kept only
+         * because they match the filters of consumers that have left.
          */
         void keptNoLonger(int queueId, long before);
     }
 
     /**
-     * The matching offsets of all filters in one queue.
+     * For one queue, the offsets that match each of a consumer group's message filters.
      *
-     * @param present the matches of connected consumers' filters; never empty
-     * @param absent the matches of filters that are retained after their consumers have left
+     * @param present one entry for each filter of a connected consumer; never empty
+     * @param absent one entry for each filter that is still in effect although its consumers have left
      */
     record QueueMatches(List<FilterMatchOffsets> present, List<FilterMatchOffsets> absent) {
 
@@ -93,7 +103,7 @@ final class SubscriptionFilters {
             return Math.min(decided(present), decided(absent));
         }
 
-        /** Returns whether a connected consumer accepts all messages, so that every message must be delivered. */
+        /** Returns whether some connected consumer has no message filter, in which case no message may be skipped. */
         boolean acceptsAll() {
             return present.stream().anyMatch(ahead -> ahead.filter.isAll());
         }
@@ -118,7 +128,10 @@ final class SubscriptionFilters {
         }
     }
 
-    /** How far a filter can always scan beyond its first remaining match, even if the shared memory is exhausted. */
+    /**
+     * The number of offsets that the search for a filter's matching messages may always run ahead of the first
+     * unacknowledged match, even if the leader's memory for such results is exhausted.
+     */
     private static final int SCAN_SPAN_MIN = 65_536;
 
     private final FilterEnvironment outside;
@@ -128,14 +141,18 @@ final class SubscriptionFilters {
 
     private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> lookaheads = new HashMap<>();
     /**
-     * The matches of the filters whose consumers have left. Offsets are dropped once they are evaluated, so the queue
-     * must be scanned again if such a consumer returns.
+     * For each queue ID, the matching offsets of the filters that no connected consumer uses any more. These offsets
+     * are needed only to decide which messages to skip, and are then discarded. If such a consumer returns, the queue
+     * is searched again.
      */
     private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> absent = new HashMap<>();
 
     private ActiveFilters evaluated = new ActiveFilters(Set.of(), Set.of());
     private int selective;
-    /** Incremented whenever the set of filters changes, which causes all messages to be evaluated again. */
+    /**
+     * A counter that is incremented whenever the consumer group's set of message filters changes. Each queue's backlog
+     * is then checked against the new filters.
+     */
     private int generation = 1;
 
     SubscriptionFilters(FilterEnvironment outside, MemoryCharge memory) {
@@ -154,7 +171,8 @@ final class SubscriptionFilters {
         if (filter.isAll()) {
             outside.askedForAll();
         } else {
-            // Record the filter now, even if there is no message to evaluate.
+            // The result is unused: the call records that this filter is in use, which must happen even if the topic
+            // has no messages yet.
             outside.activeFilters(asked.values());
         }
     }
@@ -166,7 +184,7 @@ final class SubscriptionFilters {
         }
     }
 
-    /** Returns the filter's known matches in the queue. */
+    /** Returns the offsets in the queue that are known so far to match the filter. */
     FilterMatchOffsets of(QueueDeliveryState queue, MessageFilter filter) {
         return of(lookaheads, queue, filter);
     }
@@ -182,9 +200,10 @@ final class SubscriptionFilters {
     }
 
     /**
-     * Starts the filter's next scan, if one is needed.
+     * Starts searching further in the queue for messages that match a filter, unless a search is already running or has
+     * reached offset {@code limit}.
      *
-     * @return false if there is no memory for more matches
+     * @return false if there is no memory to store more matches
      */
     boolean scanMore(QueueDeliveryState queue, FilterMatchOffsets ahead, long limit) {
         if (ahead.scanning || ahead.end() >= limit) {
@@ -200,9 +219,10 @@ final class SubscriptionFilters {
     }
 
     /**
-     * Returns the matches of all filters in the queue, or empty if the filters are unknown. Starts scans for filters
-     * that lag behind. A connected consumer's filter is not scanned further while it has undelivered matches, unless
-     * message groups could be blocked.
+     * Returns, for each of the consumer group's message filters, the matching offsets found so far in the queue.
+     * Returns empty if the group's filters are unknown. Also continues the search for each filter that has been
+     * searched less far than another. A connected consumer's filter is exempt while it still has undelivered matches,
+     * except in a FIFO topic.
      */
     Optional<QueueMatches> matches(QueueDeliveryState queue, long limit) {
         ActiveFilters audience = outside.activeFilters(asked.values())

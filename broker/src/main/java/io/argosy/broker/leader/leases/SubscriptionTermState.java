@@ -4,18 +4,28 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The part of a subscription's state that lasts for the leader's whole term. It is kept outside the
- * {@link SubscriptionDispatcher}, which is replaced on a seek or a change of the topic.
+ * The state of one consumer group in one topic that must last for the leader's whole Raft term. It is kept outside the
+ * {@link SubscriptionDispatcher}, because the dispatcher is replaced after an offset reset or a change of the topic's
+ * settings.
  */
 final class SubscriptionTermState {
 
-    /** The backoff, whose status any thread can read. Only the event loop uses the other fields. */
+    /**
+     * Slows down delivery while the consumer group fails on every message. Any thread may read its status, whereas the
+     * other fields of this class are used only on the event loop.
+     */
     final FailingConsumerBackoff backoff;
 
-    /** The {@link PushLeaseAdjuster#deliveryNanos} at the time when the subscription was suspended; empty once it is open. */
+    /**
+     * The send times of recently delivered messages (see {@link PushLeaseAdjuster#deliveryNanos}), saved here while the
+     * consumer group's lease table is being rebuilt. Empty at all other times.
+     */
     final Map<Long, Long> deliveryNanos = new HashMap<>();
 
-    /** Whether this leader has adjusted the leases from earlier terms. */
+    /**
+     * Whether this leader has already adjusted the expiry times of the message leases that it inherited from earlier
+     * leaders. That must happen only once per term.
+     */
     boolean takenOver;
 
     SubscriptionTermState(FailingConsumerBackoff backoff) {

@@ -22,21 +22,27 @@ final class UnackedMessage {
     Lease lease;
     State state = State.OUT;
     /**
-     * The outcome of the last delivery attempt. It is not replicated, so after a leader change a nack is recognized
-     * only if the lease has a failure reason.
+     * Why the last delivery attempt of this message failed. This is not replicated, so a new leader assumes a timeout
+     * unless the lease has the failure reason from a negative acknowledgement.
      */
     DeliveryFailureKind outcome;
 
-    /** Whether a connection ended or the leader changed since the delivery, so that an expiry is not the fault of the message. */
+    /**
+     * Whether the consumer may never have received this message, because a connection ended or the leader changed after
+     * it was sent. If so, the expiry of its lease is not blamed on the message.
+     */
     boolean maybeLost;
 
-    /** The time of the last change of the lease. */
+    /** The time, on the monotonic clock, when this message's lease was granted or last changed. */
     long leasedNanos;
 
     /** How many times the consumer has retried the receive request that delivered this message. */
     int repeats;
 
-    /** The number of failed attempts that did not count towards the maximum. */
+    /**
+     * The number of this message's failed deliveries that were not its fault, such as a lost response, and were
+     * therefore exempt from the limit on delivery attempts.
+     */
     int excused;
 
     UnackedMessage(QueueDeliveryState queue, long offset, Lease lease) {

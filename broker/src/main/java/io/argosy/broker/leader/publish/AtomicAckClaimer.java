@@ -7,22 +7,28 @@ import io.argosy.broker.state.command.ConditionalEnqueue;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Claims the consumed messages that an atomic send acknowledges together with the messages it publishes. */
+/**
+ * Keeps consumed messages from being redelivered while an atomic send is acknowledging them. An atomic send publishes
+ * new messages and acknowledges consumed ones in a single step.
+ */
 public interface AtomicAckClaimer {
 
     /**
-     * Reserves the messages' leases for this request and records that in the log. The callback may run on any thread.
+     * Extends the leases of the consumed messages that an atomic send will acknowledge, so that they are not
+     * redelivered in the meantime. The callback runs once the extension is committed or has failed, on any thread.
      */
     void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> answer);
 
-    /** The result of a claim. */
+    /** The result of reserving the consumed messages that an atomic send will acknowledge. */
     sealed interface Claim {
 
         /**
-         * The leases that were reserved for an atomic send, as its log entry will name them. They are validated only
-         * when the entry is applied, because a retried request finds its messages already acknowledged.
+         * The consumed messages were reserved, so the atomic send can be proposed. Their leases are validated only when
+         * its log entry is applied. An earlier check would wrongly reject a retried request, whose messages are already
+         * acknowledged.
          *
-         * @param settled must be run once the entry has acknowledged the leases
+         * @param settled must be run after the log entry has acknowledged the messages, to update the leader's
+         *     in-memory state
          */
         record Held(List<ConditionalEnqueue.LeasedMessage> leases, Runnable settled) implements Claim {}
 

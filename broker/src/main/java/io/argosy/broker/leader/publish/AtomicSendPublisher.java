@@ -34,12 +34,12 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Performs atomic sends at the leader. The messages and the acknowledgements become one log entry, so either all of
- * them take effect or none does, even if the leader changes.
+ * Performs atomic sends on the leader. An atomic send publishes messages and acknowledges consumed messages in one log
+ * entry, so either everything takes effect or nothing does, even if the leader changes.
  */
 public final class AtomicSendPublisher implements AtomicPublisher {
 
-    /** The maximum total size of the messages, which must fit into one log entry. */
+    /** The maximum total size of the messages in one atomic send, which must all fit into a single log entry. */
     private static final int BYTES_MAX = 6 << 20;
 
     private static final int TOPICS_MAX = 100;

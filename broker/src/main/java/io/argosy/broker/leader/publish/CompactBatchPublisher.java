@@ -36,8 +36,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Publishes compact batches at the leader: validates each batch, stamps it with the time and the topic ID, and proposes
- * its bytes without re-encoding them. Thread-safe.
+ * Publishes message batches in Argosy's own binary format ({@link CompactBatch}) on the leader. It validates each
+ * batch, writes the time and the topic ID into its header, and proposes its bytes to the Raft log without re-encoding
+ * them. Thread-safe.
  */
 public record CompactBatchPublisher(
         CommandProposer proposals,
@@ -48,33 +49,33 @@ public record CompactBatchPublisher(
         implements BatchPublisher {
 
     /**
-     * The size limit of a batch with message groups, measured after conversion to individual messages. Pull consumers
-     * receive such a batch in that form, all in one response.
+     * The size limit for a batch of FIFO messages, measured after the batch is converted to individually encoded
+     * messages. Pull consumers receive such a batch in that larger form, and it must fit in one response.
      */
     private static final int EXPANDED_BYTES_MAX = 8 << 20;
 
     /**
-     * The maximum host name length in a batch of half or delayed messages, each of which gets a copy of the name. DNS
-     * names are never longer.
+     * The maximum length of the producer's host name in a batch of transactional or delayed messages. It is limited
+     * because each message gets its own copy of the name. DNS names are never longer.
      */
     private static final int HOST_BYTES_MAX = 255;
 
     /**
-     * The minimum number of batches in a request for them to share log entries. With fewer batches, sharing gains
-     * little.
+     * A produce request must contain at least this many batches before several of them are combined into one Raft log
+     * entry. With fewer batches, combining gains little.
      */
     private static final int MULTI_BATCHES_MIN = 16;
 
     /**
-     * The maximum size of a batch that shares a log entry with batches for other queues. It applies to both the
-     * compressed and the uncompressed size.
+     * The maximum size of a batch that may be combined with batches for other queues into one Raft log entry. It
+     * applies to both the compressed and the uncompressed size.
      */
     private static final int PART_BYTES_MAX = 8 << 10;
 
     /**
-     * The maximum total size of the batches that share one log entry. It equals the spacing of the log's file index, so
-     * a consumer reads about this much from disk for any entry anyway. It also keeps an entry below 65,536 messages,
-     * because no body is empty.
+     * The maximum total size of the batches that are combined into one Raft log entry. The log's sparse file index has
+     * one position per this many bytes, so a consumer reads about this much from disk for any entry anyway. The limit
+     * also keeps an entry below 65,536 messages, because every body has at least one byte.
      */
     private static final int MULTI_BYTES_MAX = 32 << 10;
 
@@ -91,7 +92,8 @@ public record CompactBatchPublisher(
         boolean hasGroups = CompactBatch.of(payload).hasGroups();
         topics.find(caller, topic, hasGroups ? TopicType.FIFO : TopicType.NORMAL, found -> {
             if (found instanceof Outcome.Done<TopicView> open) {
-                // The applier checks whether the message groups belong to the queue.
+                // Reject a batch without ordering keys for a FIFO topic. A batch with ordering keys is checked later,
+                // when its log entry is applied, for whether the keys belong to its queue.
                 MessageValidator.typeMismatch(false, open.result())
                         .filter(rejection -> !hasGroups)
                         .or(() -> checkDelay(CompactBatch.of(payload)))
@@ -114,14 +116,17 @@ public record CompactBatchPublisher(
     }
 
     /**
-     * Proposes batches in the order of their request. Consecutive small batches share a log entry, but each is checked
-     * and answered separately. Not thread-safe.
+     * Proposes the batches of one produce request to the Raft log, in request order. Consecutive small batches are
+     * combined into one log entry, but each is validated and gets its result separately. Not thread-safe.
      */
     private final class RequestWriter implements Writer {
 
         private final Caller caller;
         private final String topic;
-        /** The topic if batches may share log entries; empty if each batch gets its own entry. */
+        /**
+         * The request's topic if small batches may be combined into one log entry; empty if each batch gets its own
+         * entry.
+         */
         private final Optional<TopicView> sharedTopic;
 
         private final long timestampMillis = clock.millis();
@@ -146,7 +151,8 @@ public record CompactBatchPublisher(
                 return;
             }
             ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
-            // The caller's permission was checked for the whole request.
+            // Pass a no-op permission check, because the caller's permission to publish was already checked once for
+            // the whole request.
             Optional<BrokerError> broken = validate(payload, Optional::empty);
             if (broken.isPresent()) {
                 completion.reject(broken.get());
@@ -237,9 +243,9 @@ public record CompactBatchPublisher(
     }
 
     /**
-     * Returns a retriable error if the feature level does not allow the batch's format version. Clients send version 2
-     * only after some replica has advertised it, so this replica must be a stale leader. The error is retriable because
-     * the real leader may already have stored the batch.
+     * Returns a retriable error if the cluster's feature level, as this replica knows it, does not allow the batch's
+     * format version. Clients send version 2 only after some replica has advertised it, so this replica must be a
+     * deposed leader. The error is retriable because the current leader may already have stored the batch.
      */
     private Optional<BrokerError> checkVersion(CompactBatch batch) {
         return batch.version() == CompactBatch.VERSION
@@ -312,8 +318,9 @@ public record CompactBatchPublisher(
     }
 
     /**
-     * Returns the error for an outdated sequence number. A producer has only one batch in flight per queue, so it sees
-     * this error only if another producer uses its ID.
+     * Returns the error for a batch whose sequence number is lower than that of a batch already stored for the same
+     * producer ID and queue. A producer has only one batch in flight per queue, so it sees this error only if another
+     * producer uses the same ID.
      */
     private static BrokerError overtaken() {
         return new BrokerError(

@@ -10,7 +10,7 @@ import io.argosy.broker.state.message.SystemPropertyReader;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** One message of a send request: its location in the request's bytes, and its result. */
+/** One message of a send request: its location in the request's bytes, and the result of publishing it. */
 final class IncomingMessage {
 
     /** The index of the message in its request. */
@@ -25,13 +25,19 @@ final class IncomingMessage {
     final int tagHash;
     final int groupHash;
 
-    /** The topic ID; set only in an atomic send, which can span topics. */
+    /** The ID of the message's topic. It is set only for an atomic send, whose messages can go to several topics. */
     int topicId;
 
-    /** Initially the queue that the client requested, which may not exist; later the assigned queue. */
+    /**
+     * The message's queue. Initially this is the queue that the client requested, which may not exist. The broker later
+     * replaces it with the queue that it assigns.
+     */
     int queueId;
 
-    /** The delivery condition of a delayed or half message; empty for immediate delivery. */
+    /**
+     * When the message may be delivered: at a given time for a delayed message, or on commit for a transactional
+     * message. Empty for immediate delivery.
+     */
     Optional<PendingReleaseCondition> until;
 
     /** The reason why the message was rejected; empty if it is accepted. */
@@ -40,19 +46,28 @@ final class IncomingMessage {
     /** The queue offset of the stored message. */
     long offset;
 
-    /** The number that identifies the topic in the offset message ID, which is returned to remoting clients. */
+    /**
+     * The number that stands for the topic in the offset-based message ID that is returned to RocketMQ remoting
+     * producers.
+     */
     int topicNumber;
 
-    /** The handle with which the client can recall a delayed message. */
+    /**
+     * The token with which the producer can cancel the message before it is delivered; present only for a delayed
+     * message.
+     */
     Optional<String> recallHandle = Optional.empty();
 
-    /** The transaction ID of a half message. For other messages, the response repeats the message ID instead. */
+    /**
+     * The ID with which the producer commits or rolls back a transactional message. Empty for other messages, whose
+     * response has the message ID in this place.
+     */
     Optional<String> transactionId = Optional.empty();
 
     /**
-     * Captures the message that the scanner has just read.
+     * Creates an instance for the message that {@code scan} has just parsed, and validates that message.
      *
-     * @param remoting whether a remoting client sent the message
+     * @param remoting whether the producer uses RocketMQ's remoting protocol, which has different validation rules
      */
     IncomingMessage(ProtoMessageValidator scan, int number, String topicName, boolean remoting) {
         this.number = number;

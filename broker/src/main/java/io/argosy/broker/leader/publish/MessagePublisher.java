@@ -35,16 +35,22 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Publishes individual messages at the leader: validates them, chooses their queues, proposes them, and completes the
- * request once they are applied. The messages of a request that go to the same queue are in one log entry, so they are
- * stored together or not at all. Other requests of the client may share that entry ({@link SendBatcher}).
+ * Publishes individual messages on the leader: validates them, chooses their queues, proposes them to the Raft log, and
+ * responds once they are applied. The messages of a request that go to the same queue are put in one log entry, so they
+ * are stored together or not at all. Concurrent requests of the same client may share that entry ({@link SendBatcher}).
  */
 public final class MessagePublisher implements Publisher {
 
-    /** Keeps entries well below {@link LogEntry#PAYLOAD_BYTES_MAX}, while a message of the maximum size still fits. */
+    /**
+     * The maximum total size of the messages in one Raft log entry. It is well below
+     * {@link LogEntry#PAYLOAD_BYTES_MAX}, but large enough for a message of the maximum size.
+     */
     private static final int ENTRY_MESSAGE_BYTES_MAX = 6 << 20;
 
-    /** The retry delay that errors suggest to clients. RocketMQ gRPC clients use their own backoff. */
+    /**
+     * A suffix for error messages that tells the client when to retry. RocketMQ gRPC clients ignore it and use their
+     * own backoff.
+     */
     private static final String RETRY_AFTER = "; retry-after=1000ms";
 
     private final SendBatcher entries;
@@ -70,8 +76,9 @@ public final class MessagePublisher implements Publisher {
     }
 
     /**
-     * One send request in progress. Only one thread at a time writes its state. The atomic counter of outstanding log
-     * entries makes those writes visible to the thread that responds.
+     * One send request in progress, which may be split over several Raft log entries. Only one thread at a time writes
+     * this object's fields. The atomic counter of unfinished log entries makes those writes visible to the thread that
+     * sends the response.
      */
     private final class SendOperation {
 
@@ -81,12 +88,16 @@ public final class MessagePublisher implements Publisher {
         private final List<IncomingMessage> messages = new ArrayList<>(1);
         private String topicName = "";
 
-        /** The sender ID of a remoting producer; 0 if the client ID identifies the producer. */
+        /**
+         * The ID by which the messages of a RocketMQ remoting producer are deduplicated; 0 for other producers, which
+         * are identified by their client ID.
+         */
         private final long sender;
 
         /**
-         * The number of queues that the topic's message groups are hashed over (see {@link MessageGroupPartitioner}).
-         * The response reports it so that the client can batch ordered messages; 0 if it is not reported.
+         * The number of queues that the topic's message groups (ordering keys) are hashed over; see
+         * {@link MessageGroupPartitioner}. The response includes it so that the client can batch ordered messages by
+         * queue. It is 0 if such batches are not accepted.
          */
         private int groupQueues;
 
@@ -200,8 +211,8 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Returns an error if a remoting producer chose a queue that does not exist. The message is not redirected,
-         * because the producer may rely on its queue for ordering.
+         * Returns an error if a RocketMQ remoting producer chose a queue that does not exist. The message is not
+         * redirected to another queue, because the producer may rely on its choice for ordering.
          */
         private Optional<BrokerError> missingQueue(IncomingMessage message, TopicView topic) {
             return sender == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
@@ -213,12 +224,14 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Returns the producer name that scopes deduplication. The name includes the user, so that another user cannot
-         * claim the producer's message IDs in advance.
+         * Returns the name of the producer for deduplication; message IDs are compared only within one producer. The
+         * name includes the user, so that another user cannot suppress this producer's messages by sending the same IDs
+         * first.
          */
         private String client() {
             if (sender != 0) {
-                // Use the sender ID, because a remoting client has a different client ID at each replica.
+                // Identify a RocketMQ remoting producer by its sender ID. Its client ID is unsuitable, because it
+                // differs from replica to replica.
                 return (delays.knowsUsers() ? context.identity().user() : "") + '#' + sender;
             }
             return delays.knowsUsers() ? context.client() : context.clientId();
@@ -229,7 +242,9 @@ public final class MessagePublisher implements Publisher {
             int fallback = -1;
             for (IncomingMessage message : messages) {
                 if (message.isOrdered()) {
-                    // Client libraries map message groups to queues differently, so the broker decides.
+                    // For an ordered message, ignore the producer's queue choice and derive the queue from the ordering
+                    // key. Client libraries use different hash functions, so they would send the same key to different
+                    // queues.
                     message.queueId = topic.queueOfGroup(message.groupHash);
                     continue;
                 }
@@ -261,8 +276,8 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Returns the batch to add the message to: the last batch for its queue, which preserves the order, or a new
-         * batch if that one is full.
+         * Returns the batch to add the message to. This is the last batch for the message's queue, so that order is
+         * preserved, or a new batch if there is none or it is full.
          */
         private QueueBatch partFor(IncomingMessage message, List<QueueBatch> parts) {
             for (int i = parts.size() - 1; i >= 0; i--) {
@@ -293,9 +308,11 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Records the results of a batch whose log entry was committed.
+         * Records the result, such as the offset, of each message in a batch after the batch's Raft log entry was
+         * committed.
          *
-         * @param first the index of the batch's first message within its log entry
+         * @param first the index of the batch's first message within the log entry, which may also contain other
+         *     requests' messages
          */
         private void committed(QueueBatch part, TopicView topic, PublishOutcome outcome, int first) {
             if (outcome instanceof PublishOutcome.NoSuchQueue) {
@@ -315,7 +332,10 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
-        /** Gives a delayed or half message, which has no offset yet, its recall handle or transaction ID. */
+        /**
+         * Sets the result of a stored message that has no queue offset yet. A transactional message gets its
+         * transaction ID, and a delayed message gets the handle with which the producer can cancel it.
+         */
         private void waits(IncomingMessage message, PendingReleaseCondition until, TopicView topic, long ticket) {
             Optional<String> name = Optional.of(
                     new RecallHandle(delays.brokerGroup(), topic.topicId(), until, ticket, message.id()).encode());
@@ -348,8 +368,9 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Records that one of the request's log entries has completed, and responds after the last one. If some entries
-         * failed, the whole request can be retried at another leader, because stored messages are deduplicated.
+         * Records that one of the Raft log entries of this send request has completed, and responds after the last one.
+         * If the leader changed for some entries, the whole request can be retried at the new leader, because messages
+         * that were already stored are deduplicated.
          */
         private void close() {
             if (open.decrementAndGet() > 0) {
@@ -374,8 +395,8 @@ public final class MessagePublisher implements Publisher {
     }
 
     /**
-     * The messages of a request that go to one queue in one log entry. Either all of them are pending (delayed or half
-     * messages), or none is.
+     * The messages of a send request that go to the same queue in one Raft log entry. Messages for immediate delivery
+     * are never mixed with delayed or transactional messages.
      */
     private static final class QueueBatch {
 
@@ -404,8 +425,9 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Returns a key for combining batches into one log entry. Delayed messages get the same key if their delivery
-         * times are close enough to share a row in the state store.
+         * Returns a key such that only batches with the same key are combined into one Raft log entry. The key is -1
+         * for immediate delivery. Delayed messages get the same key if their delivery times are close enough to be
+         * stored in one record of the state store.
          */
         long waitsFor() {
             return messages.get(0)

@@ -20,15 +20,19 @@ final class MessageValidator {
     static final int BODY_BYTES_MAX = 4 << 20;
     static final int MESSAGE_GROUP_BYTES_MAX = 63;
 
-    /** RocketMQ gRPC clients send IDs of 34 bytes; this limit only rejects unreasonable values. */
+    /**
+     * The maximum length of a message ID. RocketMQ gRPC clients send IDs of 34 bytes, so this limit only rejects
+     * unreasonable values.
+     */
     static final int MESSAGE_ID_BYTES_MAX = 255;
 
     private MessageValidator() {}
 
     /**
-     * Returns the first rule that the scanned message violates. The topic is not checked.
+     * Validates a parsed message, and returns the error for the first rule that it violates. The topic is not checked.
      *
-     * @param remoting whether a remoting client sent the message
+     * @param remoting whether the producer uses RocketMQ's remoting protocol, which has different rules for tags, keys
+     *     and properties
      */
     static Optional<BrokerError> validate(ProtoMessageValidator message, boolean remoting) {
         return body(message)
@@ -38,7 +42,8 @@ final class MessageValidator {
     }
 
     private static Optional<BrokerError> checkRemotingAttributes(ProtoMessageValidator message) {
-        // The size includes the separators of the remoting format: two per property and one per key.
+        // Compute the size of the attributes as RocketMQ's remoting protocol encodes them, which adds two separator
+        // bytes per property and one per key.
         long bytes = attributeBytes(message) + 2L * message.userPropertyCount() + message.keyCount();
         return RemotingAttributeRules.size(message.topic(), bytes)
                 .or(() -> message.tag().flatMap(RemotingAttributeRules::tag))
@@ -52,7 +57,10 @@ final class MessageValidator {
         return (long) message.userPropertyBytes() + message.tagLength() + message.keyBytes();
     }
 
-    /** Returns the first rule that the tag, the keys, the user properties or the message group violate. */
+    /**
+     * Validates a message's tag, keys, user properties and message group (ordering key), and returns the error for the
+     * first rule that is violated.
+     */
     static Optional<BrokerError> checkAttributes(ProtoMessageValidator message) {
         return tag(message)
                 .or(() -> keys(message, MessageAttributeRules::key))
@@ -195,7 +203,10 @@ final class MessageValidator {
         };
     }
 
-    /** Checks the first byte before decoding, because almost every text begins with a printable ASCII character. */
+    /**
+     * Returns whether the UTF-8 text is empty or only whitespace. Looks at the first byte before decoding, because
+     * almost every text begins with a printable ASCII character and then needs no decoding.
+     */
     private static boolean blank(ByteBuffer bytes, int position, int length) {
         return length == 0
                 || ((bytes.get(position) <= ' ')
