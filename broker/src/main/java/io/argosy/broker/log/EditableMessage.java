@@ -20,7 +20,11 @@ public final class EditableMessage {
         this.message = message.toBuilder();
     }
 
-    /** @throws IOException if the bytes are not a message */
+    /**
+     * Parses a message in its stored format.
+     *
+     * @throws IOException if the bytes are not a message
+     */
     public static EditableMessage parse(ByteBuffer stored) throws IOException {
         return new EditableMessage(Message.parseFrom(stored));
     }
@@ -47,7 +51,10 @@ public final class EditableMessage {
         return message.getTopic().getName();
     }
 
-    /** Returns how long the producer of a half message asks the broker to wait before the first status check. */
+    /**
+     * Returns how long the producer of a transactional message asks the broker to wait before the first transaction
+     * status check.
+     */
     public Optional<Duration> transactionRecoveryDuration() {
         SystemProperties system = message.getSystemProperties();
         return system.hasOrphanedTransactionRecoveryDuration()

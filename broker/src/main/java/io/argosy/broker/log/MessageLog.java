@@ -53,7 +53,7 @@ public final class MessageLog {
         return raftLog.get().indexAfterBytes(bytes);
     }
 
-    /** Returns the entry if it is in the tail cache. Does not block. */
+    /** Returns the log entry if it is in Raft's in-memory cache of recent entries. Does not block. */
     public Optional<LogEntry> cached(long index) {
         return raftLog.get().cached(index);
     }
@@ -69,11 +69,11 @@ public final class MessageLog {
     }
 
     /**
-     * Reads entries that need not be consecutive, with few large disk reads. The calling thread waits for the disk.
+     * Reads log entries that need not be consecutive, with few large disk reads. The calling thread waits for the disk.
      *
-     * @param indexes in ascending order
-     * @param buffer is overwritten; the returned payloads are views of it and are valid until it is reused
-     * @return the entries at the first indexes: at least one, and as many as fit into the buffer
+     * @param indexes the log indexes to read, in ascending order
+     * @param buffer the buffer to read into; the returned payloads are views of it and are valid until it is reused
+     * @return a prefix of the requested entries: at least one, and as many as fit into the buffer
      */
     public List<LogEntry> readScattered(long[] indexes, ByteBuffer buffer) {
         return raftLog.get().readBlocking(indexes, 0, indexes.length, buffer);

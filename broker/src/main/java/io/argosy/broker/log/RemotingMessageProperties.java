@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads and writes the {@link ClassicPart} of a stored message. That extension holds the attributes of a remoting
- * client's message for which the stored (gRPC) message format has no field.
+ * Reads and writes the remoting-only attributes of a stored message. Messages are stored in RocketMQ's gRPC format,
+ * which lacks fields for some attributes that remoting clients send. Those attributes are kept in a protobuf extension,
+ * {@link ClassicPart}.
  */
 public final class RemotingMessageProperties {
 

@@ -70,7 +70,10 @@ public final class BrokerMetrics {
     private static final List<Code> BROKER_ERRORS =
             List.of(Code.TOO_MANY_REQUESTS, Code.HA_NOT_AVAILABLE, Code.INTERNAL_ERROR);
 
-    /** The gauges that alerts use and that have no equivalent field in a {@code DescribeReplica} response. */
+    /**
+     * The names of the gauges that alert rules use and that the admin API's replica description does not otherwise
+     * contain.
+     */
     private static final Set<String> ALERT_GAUGES = Set.of(
             "argosy.client.connections",
             "argosy.client.connections.max",
@@ -121,7 +124,10 @@ public final class BrokerMetrics {
         return metered;
     }
 
-    /** Returns a meter for the latency and errors of streamed batches, under the method name {@code Produce}. */
+    /**
+     * Returns a recorder for the latency and errors of the batches that the Argosy client sends over a stream. They are
+     * reported under the method name {@code Produce}.
+     */
     public ProduceMeter produce() {
         Timer latency = callLatency("Produce");
         return (code, tookNanos) -> {
@@ -285,7 +291,9 @@ public final class BrokerMetrics {
         });
     }
 
-    /** Registers the {@link ConsumerGroupMetrics}, and returns a task to run before each scrape. */
+    /**
+     * Registers the per-consumer-group metrics, and returns a task that refreshes them and must run before each scrape.
+     */
     public Runnable groups(ConsumerGroupMetrics.Sources sources) {
         return new ConsumerGroupMetrics(registry, sources)::update;
     }
@@ -325,7 +333,7 @@ public final class BrokerMetrics {
         gauge("argosy.working.memory.bytes.max", "How much of it there may be in all", memory::maxBytes);
     }
 
-    /** Returns the gauges that alerts use, so that admin tools can show the same values. */
+    /** Returns the current values of the gauges that alert rules use, so that admin tools can show the same values. */
     public List<GaugeValue> alertGauges() {
         List<GaugeValue> told = new ArrayList<>();
         registry.forEachMeter(meter -> {
@@ -346,8 +354,8 @@ public final class BrokerMetrics {
 
     /** Registers a counter whose value another component maintains. */
     public void total(String name, String description, LongSupplier total) {
-        // The registry holds its state object weakly. Passing the supplier itself would let it be collected, and the
-        // counter would read 0.
+        // The registry holds a counter's state object through a weak reference, so pass this long-lived object. If the
+        // supplier were passed, it would be garbage-collected and the counter would read 0.
         FunctionCounter.builder(name, this, metrics -> total.getAsLong())
                 .description(description)
                 .register(registry);

@@ -33,7 +33,7 @@ public final class ConsumerGroupMetrics {
 
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupMetrics.class);
 
-    /** The maximum number of (consumer group, topic) pairs in a scrape. */
+    /** The maximum number of (consumer group, topic) pairs for which a scrape reports metrics. */
     static final int PAIRS_MAX = 10_000;
 
     private final Sources sources;
@@ -48,9 +48,10 @@ public final class ConsumerGroupMetrics {
     private final AtomicInteger leftOut = new AtomicInteger();
 
     /**
-     * The data sources of the metrics.
+     * The data sources of the consumer group metrics.
      *
-     * @param losses the messages deleted unread for all groups, largest first; used for groups beyond the pair limit
+     * @param losses the counts of messages that were deleted unread, largest first; reported even for groups that the
+     *     limit on the number of metrics leaves out
      * @param deadLetters returns the total number of a group's dead-letter messages
      * @param rejected the groups in which a consumer's filter was rejected; they may have no stored state yet
      * @param waits tests, by group name and topic ID, whether the group is backing off because all messages fail
@@ -85,13 +86,13 @@ public final class ConsumerGroupMetrics {
         this.filterRejected = MultiGauge.builder("argosy.group.filter.refused")
                 .description("1 while a consumer of the group gets nothing of a topic, because its filter is refused")
                 .register(registry);
-        // Never decreases, because Prometheus would interpret that as a process restart.
+        // This counter keeps its highest value, because Prometheus would interpret a decrease as a process restart.
         this.deletedUnread = new TaggedCounterFamily(
                 registry,
                 "argosy.group.deleted.unread",
                 "Messages that were deleted before the group had read them",
                 Math::max);
-        // Decreases if the dead-letter topic is deleted.
+        // This counter follows the current total, so it decreases if the dead-letter topic is deleted.
         this.deadLetters = new TaggedCounterFamily(
                 registry,
                 "argosy.group.dead.letters",

@@ -8,12 +8,15 @@ import java.util.Deque;
 import java.util.Iterator;
 
 /**
- * Estimates follower lag in seconds on the leader: how long ago the leader's log ended where the follower's log ends
- * now. The resolution is the sampling interval. Thread-safe.
+ * Estimates follower lag in seconds, on the leader. The lag is the time since the leader's last log index was equal to
+ * the follower's current one. The leader samples its last index periodically, which limits the resolution. Thread-safe.
  */
 final class FollowerLagEstimator {
 
-    /** Five minutes of samples, which is also the largest lag that can be reported. */
+    /**
+     * The number of retained samples of the leader's last log index. They span five minutes, which is therefore the
+     * largest lag that can be reported.
+     */
     private static final int SAMPLES_MAX = 600;
 
     // Guarded by this. A timer adds samples and scrapes read them, both infrequently.

@@ -21,14 +21,14 @@ record MeteredCall(
         implements LeaderRpcHandler {
 
     /**
-     * Every response of the protocol starts with {@code Status status = 1}, and every status with {@code Code code =
-     * 1}.
+     * The protobuf tag with which a status response begins. Every response of the RocketMQ gRPC protocol has
+     * {@code Status status = 1}, and every status has {@code Code code = 1}.
      */
     private static final byte STATUS_FIELD = 0x0a;
 
     private static final byte CODE_FIELD = 0x08;
 
-    /** A response that delivers a message starts with {@code Message message = 2}. */
+    /** The protobuf tag of {@code Message message = 2}, with which a response that delivers a message begins. */
     private static final byte MESSAGE_FIELD = 0x12;
 
     @Override
@@ -53,7 +53,7 @@ record MeteredCall(
         return 0;
     }
 
-    /** Returns the byte position of the status code, or -1 if there is none. */
+    /** Returns the byte position of the status code in a serialized response, or -1 if there is none. */
     private static int statusStart(ByteString response) {
         if (response.size() < 4 || response.byteAt(0) != STATUS_FIELD) {
             return -1;

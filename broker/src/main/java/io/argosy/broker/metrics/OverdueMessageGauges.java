@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Computes the gauges for overdue delayed messages and for parked transactions (open transactions that have used up
- * their status checks). It scans the state store, so it runs only during a scrape. Each scan starts near the first hit
- * of the previous scan, to avoid iterating over deleted rows.
+ * their status checks). It scans the state store, so it runs only during a scrape. Each scan starts near the first row
+ * that the previous scan found, to avoid iterating over deleted rows.
  */
 final class OverdueMessageGauges {
 
@@ -19,7 +19,10 @@ final class OverdueMessageGauges {
      */
     static final int PARKED_MAX = 10_000;
 
-    /** The allowed clock skew: a new message may be due this much earlier than the local time. */
+    /**
+     * How far before the previous result a scan of the state store starts. Because of clock skew, a newly stored
+     * message may be due this much earlier than the local time.
+     */
     private static final long CLOCK_SKEW_MILLIS = 60_000;
 
     private final PendingMessageTable waiting;

@@ -100,7 +100,10 @@ final class PeerMetrics implements Runnable {
                 .register(registry);
     }
 
-    /** Returns a value of the peer's status, or 0 if this replica is not the leader and so has no peer status. */
+    /**
+     * Extracts a value from the peer's replication status. Returns 0 if this replica is not the leader, because only
+     * the leader tracks that status.
+     */
     private static long known(RaftStatus status, ReplicaId peer, ToLongFunction<PeerStatus> value) {
         return status.leading()
                 ? status.peers().stream()

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongBinaryOperator;
 
 /**
- * A family of counters with one name, whose values are maintained elsewhere. A counter exists as long as updates
- * include its set of tags.
+ * A family of counters that share a name and differ in their tags, and whose values are maintained elsewhere. A counter
+ * is unregistered as soon as an update omits its tags.
  */
 final class TaggedCounterFamily {
 

@@ -37,8 +37,8 @@ import java.util.function.Consumer;
 public final class PublishTopicResolver {
 
     /**
-     * The maximum number of consumer groups whose start offsets are set when a topic is created. The limit exists
-     * because that one log entry writes a row per group and queue.
+     * The maximum number of consumer groups whose start offsets are set when a topic is auto-created. It bounds the
+     * cost of the log entry that creates the topic, which writes a row per group and queue.
      */
     private static final int READERS_MAX = 1000;
 
@@ -94,7 +94,7 @@ public final class PublishTopicResolver {
         }
     }
 
-    /** Returns the topic if it exists and accepts the caller's messages now. Otherwise {@link #find} says why not. */
+    /** Returns the topic if it exists and currently accepts messages from the caller; otherwise empty. */
     Optional<TopicView> accepting(Caller caller, String name) {
         lookups.increment();
         try {

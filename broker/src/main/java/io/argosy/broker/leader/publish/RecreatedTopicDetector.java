@@ -42,7 +42,7 @@ final class RecreatedTopicDetector {
         });
     }
 
-    /** Called when a send has auto-created the topic. */
+    /** Logs a warning if the topic, which a send has just auto-created, was deleted earlier. */
     void created(TopicView topic) {
         Long since;
         synchronized (deletedMillis) {

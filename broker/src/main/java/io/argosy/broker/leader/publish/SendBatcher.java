@@ -33,7 +33,7 @@ final class SendBatcher {
 
     private static final Logger log = LoggerFactory.getLogger(SendBatcher.class);
 
-    /** The size limit of a shared entry. A single request may exceed it. */
+    /** The size limit of a log entry that combines several sends. A single send may exceed it. */
     static final int ENTRY_BYTES = 256 << 10;
 
     /**
@@ -46,8 +46,9 @@ final class SendBatcher {
     private static final int OVERHEAD_BYTES = 512;
 
     /**
-     * The maximum time that a send waits to be batched. After that it is not proposed but handed back for routing,
-     * because it may have been retried at another leader meanwhile, and message IDs are deduplicated for only a minute.
+     * The maximum time that a send waits to be batched. An older send fails with "not the leader" instead of being
+     * proposed: the client may have retried it at another leader meanwhile, and duplicates are detected for only a
+     * minute.
      */
     static final long WAIT_MILLIS_MAX = 10_000;
 
@@ -70,11 +71,11 @@ final class SendBatcher {
     record Producer(String name, String user) {}
 
     /**
-     * The messages of one request that are stored together. They are already validated, so they fail only if the whole
-     * entry fails.
+     * The messages of one send request that go into the same log entry. They are already validated, so they fail only
+     * if the whole log entry fails.
      *
-     * @param listener receives the entry's outcome and the index of the first message in the entry; called as in
-     *     {@link CommandProposer#propose}
+     * @param listener receives the entry's outcome and the position of the first of these messages in the entry; called
+     *     as in {@link CommandProposer#propose}
      */
     record RequestPart(
             List<IncomingMessage> messages, int messageBytes, ObjIntConsumer<Outcome<PublishOutcome>> listener) {
@@ -122,7 +123,10 @@ final class SendBatcher {
 
         private final LaneKey key;
         private final SerialRunner steps = new SerialRunner(SendBatcher.this, this::nextStep);
-        /** The entries that are not proposed yet. Only the last one accepts more messages. */
+        /**
+         * The batches of sends that are not proposed yet, one per future log entry. Only the last batch accepts more
+         * sends.
+         */
         private final Deque<PendingEntry> waiting = new ArrayDeque<>(2);
 
         private int inFlight;

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 @FunctionalInterface
 public interface TopicAutoCreateGuard {
 
-    /** The view for a cluster with a single broker group. */
+    /** A guard that allows every topic to be auto-created, for a cluster with a single broker group. */
     TopicAutoCreateGuard NONE = (topic, listener) -> listener.accept(Optional.empty());
 
     /**
@@ -22,8 +22,8 @@ public interface TopicAutoCreateGuard {
     void checkCreation(String topic, Consumer<Optional<String>> listener);
 
     /**
-     * Returns the consumer groups that read the topic in a failed broker group whose routes were removed. Only groups
-     * that are configured to start at the latest offset are included.
+     * Returns the consumer groups that used to read the topic in another broker group, which has failed and was removed
+     * from the routes. Only consumer groups that are configured to start at the latest offset are included.
      */
     default List<String> formerReaders(String topic) {
         return List.of();

@@ -8,27 +8,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Counts the topics, or the consumer groups, toward one user's quota. A new name is reserved until its creation is
- * applied, so that concurrent requests cannot exceed the quota. Thread-safe, because requests need the result
- * synchronously.
+ * Counts one user's topics, or one user's consumer groups, to enforce the quota on their number. A new name is reserved
+ * until its creation is applied, so that concurrent requests cannot exceed the quota. Thread-safe, because requests
+ * need the result synchronously.
  */
 final class CreationQuotaCounter {
 
     /**
-     * The minimum interval between recounts of the existing names. A recount visits all names of the broker group, so
-     * it must not run for every rejected request.
+     * The minimum interval between recounts of a user's existing topics or consumer groups. A recount scans all topics
+     * and consumer groups, so it is too expensive to run for every rejected request.
      */
     static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The lifetime of an unused reservation. After this time, the creation has failed or the request has created
-     * nothing.
+     * How long a topic or consumer group that is about to be created counts toward the quota. If it does not exist
+     * after this time, its creation is assumed to have failed or been skipped.
      */
     static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * The reserved names, each with the time of its last request. A name is reserved if it did not exist at the last
-     * recount.
+     * The names of the topics or consumer groups that are about to be created, each with the time at which it was last
+     * requested. None of them existed when the user's resources were last counted.
      */
     private final Map<String, Long> reserved = new HashMap<>();
 
@@ -36,10 +36,10 @@ final class CreationQuotaCounter {
     private OptionalLong listedNanos = OptionalLong.empty();
 
     /**
-     * Reserves a name that does not exist yet.
+     * Reserves quota for a topic or consumer group that is about to be created.
      *
      * @param listing returns the existing names that count toward the quota
-     * @return false if the name would exceed the limit
+     * @return false if the new resource would exceed the limit
      */
     synchronized boolean reserve(String name, long limit, Supplier<Set<String>> listing, long nowNanos) {
         if (listedNanos.isEmpty() || nowNanos - listedNanos.getAsLong() >= LISTING_NANOS) {

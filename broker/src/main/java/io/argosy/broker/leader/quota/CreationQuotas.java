@@ -59,15 +59,18 @@ public record CreationQuotas(
         }
         Supplier<Set<String>> listing = () -> namesOf(identity.get().user(), counted.resource());
         boolean fits = own.get().names(quota).reserve(counted.name(), limit, listing, nanoClock.getAsLong());
-        // Check again whether the name is new: an earlier request may have just created it, and thereby used up the
-        // quota.
+        // Before rejecting, check again whether the resource exists: an earlier request may have just created it and
+        // thereby used up the quota.
         return fits || !isNew(counted)
                 ? Optional.empty()
                 : Optional.of(
                         own.get().rejectCreation(quota, (isTopic ? "topic " : "consumer group ") + counted.name()));
     }
 
-    /** Permissions map retry and dead-letter topics to their consumer group, and so do quotas. */
+    /**
+     * Returns the resource that counts toward the quota. As in permission checks, a retry or dead-letter topic counts
+     * as its consumer group.
+     */
     private static AccessPermission countedAs(Resource resource, String name) {
         return AccessPermission.to(Action.MANAGE, resource, name);
     }

@@ -16,7 +16,7 @@ final class QuotaTokenBucket {
 
     private final double perNano;
 
-    /** The time at which the debt is repaid. */
+    /** The time at which the tokens taken so far are refilled. Requests must wait until then. */
     private long paidNanos;
 
     QuotaTokenBucket(long perSecond, long nowNanos) {

@@ -53,7 +53,10 @@ public final class UserQuota {
         return limits.getOrDefault(quota, 0L);
     }
 
-    /** Returns the names that count toward {@link Quota#TOPICS} or {@link Quota#GROUPS}. */
+    /**
+     * Returns the counter of the user's topics for {@link Quota#TOPICS}, or of the user's consumer groups for
+     * {@link Quota#GROUPS}.
+     */
     CreationQuotaCounter names(Quota quota) {
         return quota == Quota.TOPICS ? topics : groups;
     }
@@ -84,7 +87,10 @@ public final class UserQuota {
                         : new Exhaustion(direction.messages, messages));
     }
 
-    /** Returns the exhausted quota for a stream, checking the connection quota before the rate quotas. */
+    /**
+     * Returns the quota that currently blocks a client's stream; empty if none does. The connection quota is checked
+     * before the rate quotas.
+     */
     public Optional<Exhaustion> exhausted(TrafficDirection direction, ClientConnection connection, long nowNanos) {
         return admits(connection)
                 ? exhausted(direction, nowNanos)
@@ -110,8 +116,8 @@ public final class UserQuota {
     }
 
     /**
-     * Returns whether the connection fits the user's connection quota. A connection counts from its first admission
-     * until it closes.
+     * Returns whether the connection is within the user's connection quota. A connection counts toward the quota from
+     * the first call that returns true until the connection closes.
      */
     public boolean admits(ClientConnection connection) {
         Long max = limits.get(Quota.CONNECTIONS);
@@ -136,10 +142,10 @@ public final class UserQuota {
     }
 
     /**
-     * Returns whether a throttled request may wait; if so, its bytes count until {@link #waited} is called. One request
-     * may always wait, regardless of its size.
+     * Returns whether a throttled request may wait in memory instead of being rejected. If so, its size counts toward
+     * {@code max} until {@link #waited} is called. A request may always wait if no other request does.
      *
-     * @param max the limit on the waiting bytes of all clients of the user
+     * @param max the limit on the total size of the user's waiting requests
      */
     public boolean mayWait(long bytes, long max) {
         long before = waitingBytes.getAndAdd(bytes);

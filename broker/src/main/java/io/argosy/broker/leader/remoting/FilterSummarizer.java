@@ -11,17 +11,20 @@ import java.util.List;
  */
 public final class FilterSummarizer {
 
-    /** Matches every message. */
+    /** The summary of a filter that matches every message. */
     public static final FilterSummary ALL = summary("*", false).build();
 
-    /** A filter with more tags is compared as if it could match any tag. */
+    /**
+     * The maximum number of tags in a filter's summary. A filter with more tags is treated as if it could match any
+     * tag.
+     */
     private static final int TAGS_MAX = 64;
 
     private static final int TEXT_CHARS_MAX = 200;
 
     private FilterSummarizer() {}
 
-    /** Tag filters that differ only in order or spacing have equal summaries. */
+    /** Summarizes a consumer's filter. Tag filters that differ only in order or spacing have equal summaries. */
     public static FilterSummary of(RawFilterExpression filter) {
         if (filter.sql()) {
             return summary(filter.text().strip(), true).build();
@@ -42,7 +45,7 @@ public final class FilterSummarizer {
         return summary.build();
     }
 
-    /** Returns whether the text of the summary is only the beginning of the filter. */
+    /** Returns whether the filter's text was truncated to fit into the summary. */
     public static boolean isShortened(FilterSummary summary) {
         return summary.getText().length() > TEXT_CHARS_MAX;
     }

@@ -25,8 +25,9 @@ final class GroupMembership {
     static final GroupMembership EMPTY = new GroupMembership(List.of());
 
     /**
-     * The maximum number of distinct subscriptions that are compared, because the cost is quadratic. In a group with
-     * more, all members share the queues as one set.
+     * The maximum number of distinct subscriptions in a consumer group that are checked for overlap, which has
+     * quadratic cost. In a group with more subscriptions, all members divide the queues among themselves as if all
+     * subscriptions overlapped.
      */
     static final int SUBSCRIPTIONS_MAX = 16;
 
@@ -60,9 +61,10 @@ final class GroupMembership {
     }
 
     /**
-     * Merges the member sets whose subscriptions overlap or that have a member in common.
+     * Partitions a group's members into sets that share queues, by merging the given sets wherever their subscriptions
+     * overlap or they have a member in common.
      *
-     * @param parts one member set for each distinct subscription
+     * @param parts one set of members for each distinct subscription
      */
     private static List<QueueSharingMembers> divide(List<QueueSharingMembers> parts) {
         if (parts.size() > SUBSCRIPTIONS_MAX) {
@@ -93,7 +95,7 @@ final class GroupMembership {
                 parts.stream().flatMap(part -> part.subscriptions().stream()).toList());
     }
 
-    /** Returns all connections, sorted by member id. */
+    /** Returns the consumer group's members, with one element per connection, sorted by member ID. */
     List<RemotingGroupMember> members() {
         return members;
     }
@@ -122,7 +124,10 @@ final class GroupMembership {
         return Optional.ofNullable(setOfId.get(id));
     }
 
-    /** Returns the member list for a consumer. An unknown caller, with an empty id, gets the members of all sets. */
+    /**
+     * Returns the IDs of the members among which the given consumer divides the queues. For an empty ID, which means an
+     * unknown caller, returns all members that are not broadcasting.
+     */
     List<String> peersOf(String id) {
         return id.isEmpty()
                 ? union(sets).ids()

@@ -29,7 +29,7 @@ final class GroupMisconfigDetector {
         List<RemotingGroupMember> members = group.members().stream()
                 .filter(member -> !member.isAssumed() && !member.mode().getBroadcasting())
                 .toList();
-        // The key of a member set is its first member ID.
+        // Group the members that share queues with each other, keyed by the first of their member IDs.
         Map<String, List<RemotingGroupMember>> bySet = new LinkedHashMap<>();
         for (RemotingGroupMember member : members) {
             if (!member.subscription().filters().isEmpty()) {
@@ -69,8 +69,8 @@ final class GroupMisconfigDetector {
     }
 
     /**
-     * Finds conflicts among members that share queues, by comparing each with the first member. Returns at most one
-     * conflict per topic.
+     * Finds differences in topics or filters among members that share queues, by comparing each member with the first.
+     * Returns at most one conflict per topic.
      */
     private static List<MemberConflict> withinSet(List<RemotingGroupMember> set) {
         Map<String, MemberConflict> byTopic = new TreeMap<>();

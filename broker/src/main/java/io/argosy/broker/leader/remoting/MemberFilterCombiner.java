@@ -14,15 +14,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Extends the SQL92 filter of a push consumer by the filters of the members with which it shares queues (ADR 36). No
- * other member reads the consumer's queues, so a message that only another member's filter matches would be lost. A tag
- * filter cannot be extended, because clients apply it again. One instance per consumer group. Any thread.
+ * Widens a push consumer's SQL92 filter by OR-ing it with the filters of the group members with which it shares queues
+ * (ADR 36). No other member reads the consumer's queues, so a message there that matches only another member's filter
+ * would otherwise be lost. A tag filter cannot be widened, because clients apply it again. There is one instance per
+ * consumer group. Thread-safe.
  */
 final class MemberFilterCombiner {
 
     /**
-     * The parsed filters of current members, by summary. They are also recorded from pull requests, because the summary
-     * of a long filter is truncated and cannot be parsed.
+     * The parsed filters of the group's current members, keyed by their size-limited summaries. Pull requests also add
+     * to this cache, because only they carry the full text of a long filter.
      */
     private final Map<FilterSummary, MessageFilter> parsed = new ConcurrentHashMap<>();
 
@@ -36,7 +37,12 @@ final class MemberFilterCombiner {
         }
     }
 
-    /** @param client the key of the caller */
+    /**
+     * Returns the filter to apply to a pull request: the caller's own, possibly widened by the filters of other group
+     * members.
+     *
+     * @param client the caller's client key (its user and client ID)
+     */
     MessageFilter filterOfPull(GroupMembership membership, String client, String topic, MessageFilter own) {
         String id = membership.idOf(client).orElse("");
         boolean differ = membership
@@ -48,8 +54,8 @@ final class MemberFilterCombiner {
         }
         FilterSummary summary = FilterSummarizer.of(new RawFilterExpression(own.isOfSql(), own.expression()));
         if (pushFilters(membership, topic, member -> member.id().equals(id)).noneMatch(summary::equals)) {
-            // This is not a push consumer's subscribed filter. A pull consumer chooses a filter for each pull, which is
-            // not extended.
+            // The filter is not one with which a push consumer has subscribed. Pull consumers choose a filter per
+            // request, so use it unchanged.
             return own;
         }
         parsed.putIfAbsent(summary, own);
@@ -79,8 +85,8 @@ final class MemberFilterCombiner {
     }
 
     /**
-     * Returns the filter with this summary. Empty if the filter is invalid, or if its summary is truncated and no pull
-     * request has supplied the full text yet.
+     * Parses a group member's filter from its size-limited summary. Returns empty if the filter is invalid, or if the
+     * summary is truncated and no pull request has supplied the full text yet.
      */
     private Optional<MessageFilter> parse(FilterSummary summary) {
         if (FilterSummarizer.isShortened(summary)) {

@@ -4,16 +4,20 @@ import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.Optional;
 
 /**
- * Maps topics to the numbers that identify them in offset message IDs. A number is the topic ID, shifted by a hash of
- * the broker group's name. The shift is needed because a topic often has the same ID in two broker groups, and a
- * message ID from one must not resolve to a message in the other. Thread-safe.
+ * Maps topics to the numbers that identify them in offset message IDs, the RocketMQ IDs that encode where a message is
+ * stored. A number is the topic ID plus a hash of the broker group's name. The hash is added because a topic often has
+ * the same ID in two broker groups, and a message ID from one group must not resolve to a message in the other.
+ * Thread-safe.
  */
 public interface OffsetIdTopicNumbers {
 
-    /** The number for a topic that this replica does not know, or whose ID is too large. */
+    /**
+     * The topic number that is put into a message ID if this replica does not know the topic, or if the topic's ID is
+     * too large.
+     */
     int UNKNOWN = 0;
 
-    /** Numbers range from 1 to this value. */
+    /** The largest topic number that a message ID can contain; the smallest is 1. */
     int MAX = 0xEFFF;
 
     /**
@@ -22,18 +26,24 @@ public interface OffsetIdTopicNumbers {
      */
     boolean areEnabled();
 
-    /** Returns the number of the topic with this full name. */
+    /** Returns the number that identifies the topic in message IDs, given the topic's full name. */
     int numberOf(String topic);
 
-    /** The full name of the topic; empty if this broker group has no such topic. */
+    /**
+     * Returns the full name of the topic that a message ID identifies by this number; empty if this broker group has no
+     * such topic.
+     */
     Optional<String> topicOf(int number);
 
-    /** The number for a topic ID, or {@link #UNKNOWN}. */
+    /**
+     * Converts a topic ID to the number that identifies the topic in message IDs; {@link #UNKNOWN} if the ID is out of
+     * range.
+     */
     static int number(String brokerGroup, int topicId) {
         return topicId < 0 || topicId >= MAX ? UNKNOWN : 1 + (topicId + shift(brokerGroup)) % MAX;
     }
 
-    /** The inverse of {@link #number}. */
+    /** Converts the topic number in a message ID back to the topic ID. */
     static int topicId(String brokerGroup, int number) {
         return Math.floorMod(number - 1 - shift(brokerGroup), MAX);
     }

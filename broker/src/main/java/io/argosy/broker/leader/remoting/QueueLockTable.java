@@ -23,10 +23,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The leader's queue locks. An orderly remoting consumer reads a queue only while it holds its lock, and renews the
- * lock every 20 s. A new leader starts without locks, which is safe as long as the members of the group are unchanged,
- * because each member requests only its own queues. Each {@link QueueSharingMembers} has its own lock on a queue, because the
- * sets read different messages. The state is confined to the timer thread.
+ * The leader's queue locks for remoting consumers that process messages in order. Such a consumer reads a queue only
+ * while it holds the queue's lock, which it renews every 20 s. A new leader starts without locks. That is safe while
+ * the consumer group's members are unchanged, because each member locks only its own queues. Members whose
+ * subscriptions do not overlap read different messages, so they can lock the same queue. The state is confined to the
+ * timer thread.
  */
 public final class QueueLockTable implements QueueLockApi {
 
@@ -37,8 +38,8 @@ public final class QueueLockTable implements QueueLockApi {
     static final int LOCKS_MAX = 200_000;
 
     /**
-     * Accounts for the memory of long client IDs: a lock counts as one more lock toward the limit for each this many
-     * characters of its owner's ID.
+     * The number of characters in a lock owner's client ID that take as much memory as one lock. A lock with a long ID
+     * therefore counts as several toward the limit on locks.
      */
     private static final int SLOT_CHARS = 256;
 
@@ -46,7 +47,11 @@ public final class QueueLockTable implements QueueLockApi {
 
     private record Key(String group, QueueName queue) {}
 
-    /** @param set the owner's member set; empty if the leader does not know the member */
+    /**
+     * The holder of a queue lock.
+     *
+     * @param set the group members with which the holder shares queues; empty if the leader does not know the holder
+     */
     private record Owner(String member, Optional<QueueSharingMembers> set, long untilNanos, ByteBudget share) {
 
         int slots() {
@@ -94,8 +99,8 @@ public final class QueueLockTable implements QueueLockApi {
     }
 
     /**
-     * Returns whether the queue exists. Locks on other queues are not granted, because clients could fill the memory
-     * with them.
+     * Returns whether the queue exists. Locks on nonexistent queues are rejected, because clients could fill the
+     * leader's memory with them.
      */
     private boolean exists(CallContext context, String group, QueueName queue) {
         String name = queue.topic();
@@ -105,7 +110,11 @@ public final class QueueLockTable implements QueueLockApi {
                 .orElse(name.equals(ResourceNames.RETRY_PREFIX + group) && queue.queueId() == 0);
     }
 
-    /** @param there the indexes of the requested queues that exist */
+    /**
+     * Locks or unlocks the requested queues, on the timer thread.
+     *
+     * @param there the positions in the request of the queues that exist
+     */
     private void serve(
             ByteBudget share,
             String group,
@@ -132,7 +141,8 @@ public final class QueueLockTable implements QueueLockApi {
                 groups.membership(group).setOf(request.member()),
                 nowNanos + LOCK_DURATION.toNanos(),
                 share);
-        // All queues that one request locked have the same owner, which is compared only once.
+        // Cache the conflict check per lock owner, because all queues that one request has locked share one owner
+        // object.
         IdentityHashMap<Owner, Boolean> excluded = new IdentityHashMap<>();
         Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::excludes);
         List<Integer> locked = new ArrayList<>();

@@ -16,8 +16,8 @@ record QueueSharingMembers(List<String> ids, List<MemberSubscription> subscripti
     }
 
     /**
-     * Returns whether a message may match the subscriptions of both sets. Such sets are merged, so a group's final sets
-     * never overlap.
+     * Returns whether some message may match both a subscription of these members and a subscription of the other
+     * members.
      */
     boolean overlaps(QueueSharingMembers other) {
         return Math.max(subscriptions.size(), other.subscriptions.size()) > GroupMembership.SUBSCRIPTIONS_MAX

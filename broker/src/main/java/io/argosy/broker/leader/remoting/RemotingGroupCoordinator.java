@@ -33,15 +33,15 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     /** How long a member stays in its group after its last long poll for membership changes has ended. */
     static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** How long a new leader waits for the members that the previous leader knew. */
+    /** How long a new leader waits for the consumer group members of the previous leader to reconnect. */
     static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
     /** The maximum number of pending long polls for membership changes. Each member has one per replica. */
     private static final int WAITING_MAX = 50_000;
 
     /**
-     * The maximum number of member connections. To account for memory, a connection counts once more for each
-     * {@link #SLOT_CHARS} characters of its names.
+     * The maximum number of connections of consumer group members. To bound memory, a connection counts as one more for
+     * every {@link #SLOT_CHARS} characters in its IDs and address.
      */
     static final int CONNECTIONS_MAX = 50_000;
 
@@ -87,14 +87,14 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     }
 
     /**
-     * Returns whether remoting consumers of the group currently read the topic, which excludes the group's other
-     * consumers from it.
+     * Returns whether remoting consumers of the consumer group currently read the topic. While they do, the group's
+     * consumers that use other protocols may not read it.
      */
     public boolean reads(String group, String topic) {
         return published.membership(group).reads(topic);
     }
 
-    /** Returns the view of the members that any thread may use. */
+    /** Returns a thread-safe view of the consumer groups and their members. */
     public RemotingGroupRegistry published() {
         return published;
     }
@@ -104,18 +104,23 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         watch(context, request, completion, () -> {});
     }
 
-    /** @param onAdmitted runs on the thread of the timers before the response, if the caller is admitted as a member */
+    /**
+     * Starts a long poll for changes to a consumer group's members.
+     *
+     * @param onAdmitted runs on the timer thread before the response, if the caller is admitted as a member
+     */
     public void watch(
             CallContext context, WatchRequest request, Completion<WatchResult> completion, Runnable onAdmitted) {
         String group = uses.group(context, request.group());
-        // Checks the permission for each topic, because joining excludes the group's other consumers from it.
+        // Check the permission for each topic, because once a remoting consumer joins, the group's consumers that use
+        // other protocols may no longer read its topics.
         request.topics().forEach(topic -> uses.find(context, TopicAccessChecker.Use.SETTLE, topic));
         execute(() -> serve(context, group, request, completion, onAdmitted));
     }
 
     /**
-     * Notifies each remoting consumer of the group once that an operator has reset the offsets. These consumers track
-     * their own offsets.
+     * Notifies each remoting consumer of the group once that an operator has reset the group's offsets. They must be
+     * told because they track their read positions themselves.
      *
      * @param offsets the new offsets by queue ID
      */
@@ -261,12 +266,15 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             this.name = name;
         }
 
-        /** Adds a member that the previous leader knew, until {@link #GRACE_PERIOD} has passed. */
+        /**
+         * Adds a placeholder for a member that the previous leader knew and that has not reconnected yet. The
+         * placeholder expires with the new leader's {@link #GRACE_PERIOD}.
+         */
         void addAssumed(String user, RemotingGroupMember member) {
             ByteBudget share = connectionSlots.of(user);
             String connection = EARLIER + member.id();
-            // Ignore the members that a broadcasting consumer reports. Leaders of older versions gave it the list of
-            // all members, who may not be broadcasting.
+            // Ignore the member list that a broadcasting consumer reports. Leaders of older versions sent such a
+            // consumer all members of the group, including those that do not broadcast.
             if (!member.mode().getBroadcasting()
                     && !share.isFull()
                     && !connections.containsKey(connection)

@@ -29,17 +29,17 @@ import java.util.stream.Stream;
 /**
  * A thread-safe view of the consumer groups that currently have remoting consumers, which
  * {@link RemotingGroupCoordinator} updates. A group's state is in the leader's memory. It is dropped when the last
- * member has left and the remembered commits have expired.
+ * member has left and the offset commits that are cached here have expired.
  *
- * <p>Members with non-overlapping subscriptions form separate {@link QueueSharingMembers}s, each of which reads a queue at its
- * own pace. The group stores only one offset per queue. That offset is the lowest that any set has committed, so a set
+ * <p>Members with non-overlapping subscriptions form separate sets ({@link QueueSharingMembers}), and each set reads a
+ * queue at its own pace. The group stores only one offset per queue: the lowest that any set has committed, so a set
  * that restarts skips nothing.
  */
 public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
     /**
-     * How long the last commit of one {@link QueueSharingMembers} keeps the group's stored offset from advancing past it. Running
-     * clients commit every 5 seconds.
+     * How long an offset commit is cached. If members with disjoint subscriptions read the same queue, the consumer
+     * group's stored offset is the lowest cached commit. Running clients commit every 5 seconds.
      */
     static final Duration COMMIT_RETENTION = Duration.ofMinutes(10);
 
@@ -49,8 +49,8 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         volatile GroupMembership membership = GroupMembership.EMPTY;
 
         /**
-         * The last commit of each {@link QueueSharingMembers} by queue, newest first. Only queues that several sets have read are
-         * included.
+         * For each queue, the last offset commit of each set of members, newest first. Only queues that are read by
+         * several sets, which have disjoint subscriptions, are included.
          */
         final Map<GroupQueueKey, List<Commit>> commits = new ConcurrentHashMap<>();
 
@@ -58,7 +58,10 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
         final MemberFilterCombiner peerFilters = new MemberFilterCombiner();
 
-        /** Removes a group without members. Used on the thread of the timers. */
+        /**
+         * The timer that removes this consumer group some time after its last member has left. Used only on the timer
+         * thread.
+         */
         MonotonicScheduler.Handle expiry = () -> {};
 
         Optional<QueueSharingMembers> setOf(CallContext caller) {
@@ -87,8 +90,8 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         if (group.commits.isEmpty()) {
             groups.remove(name);
         } else {
-            // Keep the commits for a while, so that restarting members resume at their own offset. The group's stored
-            // offset may be that of slower members with another subscription.
+            // Keep the cached offset commits for a while, so that restarting members resume at their own offset. The
+            // group's stored offset may be that of slower members with another subscription.
             group.expiry = timers.schedule(COMMIT_RETENTION.toNanos(), () -> groups.remove(name, group));
         }
     }
@@ -105,7 +108,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         return group(name).map(group -> group.membership).orElse(GroupMembership.EMPTY);
     }
 
-    /** Returns the names of the groups. */
+    /** Returns the names of the consumer groups that currently have remoting consumers. */
     public Set<String> names() {
         return groups.keySet().stream()
                 .filter(name -> !membership(name).members().isEmpty())
@@ -151,7 +154,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         return group(queue.group()).map(group -> group.pulled.get(queue)).orElse(0L);
     }
 
-    /** Discards the commits that are remembered for a queue, because an operator has reset the group's offset. */
+    /** Discards the cached offset commits for a queue, because an operator has reset the consumer group's offset. */
     public void reset(GroupQueueKey queue) {
         group(queue.group()).ifPresent(group -> {
             group.commits.remove(queue);
@@ -160,8 +163,8 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     }
 
     /**
-     * Discards the commits that are remembered for some topics, because an operator has deleted the group's offsets
-     * there.
+     * Discards a consumer group's cached offset commits for the given topics, because an operator has deleted the
+     * group's offsets in them.
      */
     public void forget(String name, IntPredicate topicIds) {
         group(name).ifPresent(group -> group.commits.keySet().removeIf(queue -> topicIds.test(queue.topicId())));
@@ -219,8 +222,9 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     }
 
     /**
-     * The broker must filter retries, because members with different subscriptions share one retry topic, and clients
-     * pass all of its messages to their listener unfiltered.
+     * Returns whether a message in the consumer group's retry topic is meant only for members with another
+     * subscription. The broker must filter these out, because all members share one retry topic and clients do not
+     * filter it.
      */
     @Override
     public boolean isRetryOfOthers(CallContext caller, String name, StoredMessage stored) {

@@ -22,7 +22,10 @@ public final class DeletedResourcePurger {
 
     private static final long LOOK_MILLIS = 10_000;
 
-    /** The maximum number of topics, and of consumer groups, purged per check. */
+    /**
+     * The maximum number of soft-deleted topics that one periodic check purges. The same limit applies separately to
+     * consumer groups.
+     */
     private static final int ENDS_MAX = 500;
 
     private final ReplicatedState state;
@@ -35,7 +38,8 @@ public final class DeletedResourcePurger {
     /**
      * Creates the purger.
      *
-     * @param active whether this replica is the leader and would have detected a wrong clock
+     * @param active whether purging is allowed: this replica is the leader, and would have noticed by now if its clock
+     *     were wrong
      */
     public DeletedResourcePurger(
             ReplicatedState state, CommandProposer proposer, BooleanSupplier active, InstantSource clock) {
@@ -65,7 +69,10 @@ public final class DeletedResourcePurger {
                         purge("consumer group", group.name(), purgeGroup(now, group.groupId(), group.untilMillis())));
     }
 
-    /** Proposes one purge. The next check retries it if it fails. */
+    /**
+     * Proposes the permanent removal of one topic or consumer group. If the proposal fails, the next periodic check
+     * retries it.
+     */
     private void purge(String kind, String name, Command command) {
         inFlight.incrementAndGet();
         proposer.propose(command, outcome -> {

@@ -28,10 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces retention by age and by log size. The leader proposes trims, so that all replicas hide the same messages
- * (D11), and each replica then deletes its own segment files. {@link #check} runs every few seconds and whenever
- * {@link #isCheckDueAfter} returns true, on one thread that may block on disk I/O. Other methods are callable from any
- * thread unless noted.
+ * Enforces retention by age and by log size. The leader proposes trims (deletions of the log's oldest entries), so that
+ * all replicas hide the same messages (D11). Each replica then deletes its own segment files. {@link #check} runs every
+ * few seconds and whenever {@link #isCheckDueAfter} returns true, on one thread that may block on disk I/O. Other
+ * methods are callable from any thread unless noted.
  *
  * <p>The log deletes whole segments, and segment boundaries differ between replicas. A trim by size therefore covers
  * one extra segment.
@@ -41,28 +41,29 @@ public final class LogRetention implements WriteGate {
     private static final Logger log = LoggerFactory.getLogger(LogRetention.class);
 
     /**
-     * When the log is trimmed for size, it shrinks to this fraction of its capacity below the threshold that triggered
-     * the trim.
+     * How far below its size threshold the log is trimmed after exceeding that threshold, as a fraction of the log's
+     * capacity.
      */
     private static final double MARGIN = 0.05;
 
     private static final double MARGIN_HARD = 0.25;
 
     /**
-     * The largest fraction of the log that one trim deletes. The limit protects against another program filling the
-     * disk only temporarily.
+     * The largest fraction of the log that one trim deletes. This limits the loss of messages when another program
+     * fills the disk only temporarily.
      */
     private static final double ONE_TRIM_MAX = 0.5;
 
     /**
-     * After sends were rejected for lack of space, they resume only once usage is this far below the threshold, to
-     * avoid flapping.
+     * How far the log's size must fall below the threshold for rejecting sends before sends are accepted again, as a
+     * fraction of the log's capacity. The gap avoids flapping.
      */
     private static final double REOPEN_MARGIN = 0.02;
 
     /**
-     * Limits the delayed and half messages that are copied to the state store before one trim, as a fraction of the
-     * maximum log size. The copies pass through the log, so they make it grow before any segment is deleted.
+     * The limit on the delayed and uncommitted transactional messages that are copied to the state store before one log
+     * trim, as a fraction of the maximum log size. The copies are replicated through the log, so they make it grow
+     * before any segment is deleted.
      */
     private static final double KEPT_SHARE_MAX = 0.04;
 
@@ -91,15 +92,19 @@ public final class LogRetention implements WriteGate {
     private volatile List<WriteBlockedTopic> full = List.of();
     private volatile boolean proposing;
     /**
-     * Whether the last trim stopped early at delayed or half messages that were not copied to the state store yet. If
-     * so, the next check continues the trim without waiting for the age interval.
+     * Whether the last log trim stopped early, at delayed or uncommitted transactional messages that were not yet
+     * copied to the state store. If so, the next retention check continues the trim, even if no check for expired
+     * messages is due.
      */
     private volatile boolean stoppedShort;
 
-    /** {@link #CHECK_SHARE} in bytes; 0 until the first check has determined the maximum. */
+    /**
+     * The number of bytes by which the log may grow before another retention check is triggered; 0 until the first
+     * retention check has run.
+     */
     private volatile long checkBytes;
 
-    // Applier thread only.
+    // The bytes applied since a retention check was last triggered. Used only on the applier thread.
     private long uncheckedBytes;
     private long seenTrimIndex;
 
@@ -111,10 +116,12 @@ public final class LogRetention implements WriteGate {
     /**
      * Creates the retention logic of one replica.
      *
-     * @param refusing the topics that reject new messages instead of deleting unread ones
+     * @param refusing supplies the topics that reject new messages when the log is full, instead of deleting unread
+     *     ones
      * @param expired tests whether a consumer group is unused, so that no topic retains messages for it
-     * @param lastChance saves the unacknowledged messages that a trim would delete
-     * @param keeping saves the pending messages that a trim would delete
+     * @param lastChance runs before a log trim, to dead-letter the delivered but unacknowledged messages that it would
+     *     delete
+     * @param keeping runs before a log trim, to copy delayed and uncommitted transactional messages to the state store
      */
     public LogRetention(
             RaftNode raft,
@@ -168,8 +175,9 @@ public final class LogRetention implements WriteGate {
     }
 
     /**
-     * Counts applied entries and returns whether a check is due: the log has grown by 1% of its maximum, or a trim was
-     * applied and its segments can be deleted. Runs on the applier thread.
+     * Adds up the size of applied entries and returns whether a retention check is due. It is due when the log has
+     * grown by 1% of its maximum size, or when a trim was applied so that segments can be deleted. Runs on the applier
+     * thread.
      */
     public boolean isCheckDueAfter(List<LogEntry> applied) {
         for (LogEntry entry : applied) {
@@ -221,16 +229,16 @@ public final class LogRetention implements WriteGate {
     }
 
     /**
-     * Returns whether the log was above the trim threshold at the last {@link #check}, so the next check should run
-     * soon. Call it on that method's thread.
+     * Returns whether the log was large enough to need trimming at the last {@link #check}. If so, the next check
+     * should run soon. Call it on the thread that runs the checks.
      */
     public boolean isShortOfSpace() {
         return shortOfSpace;
     }
 
     /**
-     * Returns whether the last {@link #check} requested segment deletion, whose result only the next check sees. Call
-     * it on that method's thread.
+     * Returns whether the last {@link #check} started to delete log segments. Only the next check sees the freed space.
+     * Call it on the thread that runs the checks.
      */
     public boolean isDeletingSegments() {
         return dropping;
@@ -250,10 +258,11 @@ public final class LogRetention implements WriteGate {
     }
 
     /**
-     * Deletes the log segments that are no longer needed: those below both the committed trim index and the flushed
-     * state's index. If space is short, flushes the state first.
+     * Deletes the log segments whose entries are both trimmed and contained in the flushed state store. If space is
+     * short, flushes the state store first.
      *
-     * @return whether more entries can now be deleted than before; only the next check sees the freed space
+     * @return whether this call released additional entries for deletion; only the next retention check sees the freed
+     *     space
      */
     private boolean dropTrimmed(RaftStatus status, double share) {
         long trimIndex = queues.trimIndex();
@@ -281,8 +290,8 @@ public final class LogRetention implements WriteGate {
         if (ageIsDue) {
             nextAgeCheckMillis = now + config.ageInterval().toMillis();
         }
-        // If topics have different retentions, a trim is needed even when no log entry can be deleted, because its
-        // timestamp expires the messages of the topics with shorter retention.
+        // If topics have different retention periods, propose a trim command even when no log entry can be deleted. The
+        // command's timestamp expires the messages of the topics with shorter retention.
         boolean floorsMove = ageIsDue
                 && topics.retentions(now)
                         .filter(range -> !range.shortest().equals(range.longest()))
@@ -313,12 +322,15 @@ public final class LogRetention implements WriteGate {
         long excessBytes = status.logBytes() - (long) (down * logBytesMax);
         long oneTrimMax = Math.max((long) (ONE_TRIM_MAX * status.logBytes()), segmentBytes);
         long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
-        // Do not trim if the log has shrunk meanwhile. The previous trim has then just freed space, and the computed
-        // excess is out of date.
+        // Do not trim if the log has shrunk since its size was sampled. In that case the previous trim has just freed
+        // space, and the number of bytes to free is out of date.
         return raft.status().logBytes() < status.logBytes() ? 0 : index;
     }
 
-    /** Lowers the trim index to protect the unread messages that topics retain, and marks those topics as full. */
+    /**
+     * Lowers the index up to which the log will be trimmed, so that topics configured to keep unread messages lose
+     * none. The topics that block the trim start to reject sends.
+     */
     private long withoutUnread(long upToIndex) {
         List<WriteBlockedTopic> inTheWay = holds.upTo(upToIndex);
         full(inTheWay);
@@ -397,7 +409,10 @@ public final class LogRetention implements WriteGate {
         }
     }
 
-    /** Returns the timestamp of the first command in [index, endIndex), or empty if one probe read finds none. */
+    /**
+     * Returns the timestamp of the first command entry in the log range [index, endIndex). Reads only one small chunk
+     * of the log, and returns empty if that chunk has no such entry.
+     */
     private OptionalLong timeAt(long index, long endIndex) {
         List<LogEntry> entries = messageLog.readBlocking(index, PROBE_BYTES);
         for (LogEntry entry : entries) {

@@ -9,7 +9,7 @@ public final class LogSizeLimit implements LogCapacity {
     /**
      * Creates the limit.
      *
-     * @param freeSpace the capacity that applies while {@code maxBytes} is 0
+     * @param freeSpace the capacity derived from the free disk space, which applies while {@code maxBytes} is 0
      */
     public LogSizeLimit(long maxBytes, LogCapacity freeSpace) {
         this.maxBytes = maxBytes;

@@ -4,16 +4,19 @@ import io.argosy.broker.state.group.GroupQueueKey;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
-/** A hook that runs before a trim, to save delivered but unacknowledged messages that the trim would delete. */
+/**
+ * A hook that runs before the log is trimmed, to dead-letter the delivered but unacknowledged messages that the trim
+ * would delete.
+ */
 @FunctionalInterface
 public interface PreTrimHook {
 
     /**
-     * Saves as many messages as possible within a bounded time, then runs {@code then} once. Callable from any thread;
-     * does not block.
+     * Dead-letters as many of the unacknowledged messages that a log trim would delete as it can within a bounded time,
+     * then runs {@code then} once. Callable from any thread; does not block.
      *
-     * @param deleted the affected consumer group queues, each with its first surviving offset
-     * @param full whether the log has no space left for saved messages
+     * @param deleted for each affected consumer group and queue, the first offset that survives the trim
+     * @param full whether the log has no space left for dead-letter messages
      */
     void beforeTrim(Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then);
 }

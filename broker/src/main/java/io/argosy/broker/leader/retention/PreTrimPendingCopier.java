@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies pending (delayed and half) messages from the log into the state store before their entries are trimmed. It
- * runs on the leader and proposes one entry at a time, so that producers and consumers are not blocked.
+ * Copies pending messages (delayed or uncommitted transactional messages) from the log into the state store before
+ * their log entries are trimmed. It runs on the leader and proposes one log entry at a time, so that producers and
+ * consumers are not blocked.
  *
  * @param workers the threads that may read the state store and the log
  */
@@ -34,22 +35,23 @@ public record PreTrimPendingCopier(
     private static final Logger log = LoggerFactory.getLogger(PreTrimPendingCopier.class);
 
     /**
-     * The target size of the data that one entry adds to the state store. The last message or compact batch may exceed
-     * it.
+     * The target number of message bytes that one log entry copies into the state store. The last message or batch in
+     * the entry may exceed it.
      */
     private static final long ENTRY_BYTES = 2 << 20;
 
     /**
-     * The size limit for copying a compact batch as a whole, measured after conversion to individual messages. The
-     * state machine converts the whole batch in one step, so a larger batch is copied message by message instead.
+     * The largest producer batch that is copied to the state store as a unit, measured by its size after unpacking. The
+     * state machine unpacks a batch in one step, so the messages of a larger batch are copied individually.
      */
     private static final long BATCH_SINGLES_BYTES_MAX = 32 << 20;
 
     /**
-     * Copies the pending messages of the entries in [fromIndex, upToIndex]. May block on disk I/O.
+     * Copies the delayed and uncommitted transactional messages in the log range [fromIndex, upToIndex] to the state
+     * store. May block on disk I/O.
      *
      * @param bytesMax the number of log bytes after which copying stops; at least one message or batch is copied
-     * @param then called once, on a thread that may read the state, with the index up to which the log can now be
+     * @param then called once, on a thread that may read the state store, with the index up to which the log can now be
      *     trimmed; this is {@code upToIndex} unless copying stopped early
      */
     void keep(long fromIndex, long upToIndex, long bytesMax, LongConsumer then) {
@@ -90,8 +92,9 @@ public record PreTrimPendingCopier(
     }
 
     /**
-     * Collects the content of one {@link CopyPendingToStore} command. A compact batch is copied either whole or as its still pending
-     * messages, whichever is smaller, so the command is never much larger than the entries that it frees.
+     * Builds one command that copies delayed and uncommitted transactional messages to the state store. For a producer
+     * batch, the command contains either the whole batch or only the messages that are still waiting, whichever is
+     * smaller. The command is therefore never much larger than the log entries that it frees.
      */
     private final class CopyCommandBuilder {
 
@@ -103,7 +106,9 @@ public record PreTrimPendingCopier(
 
         private long stateBytes;
         private long firstIndex = Long.MAX_VALUE;
-        /** The index up to which the log has no pending messages once this command is applied. */
+        /**
+         * The index up to which the log can be trimmed once this command has copied its messages to the state store.
+         */
         private long clearUpTo;
 
         // The following fields describe the entry that is being read.
@@ -119,11 +124,11 @@ public record PreTrimPendingCopier(
             this.bytesMax = bytesMax;
         }
 
-        /** Adds the message, or returns false if it must wait for the next command. */
+        /** Adds the message to the copy command that is being built. Returns false if the command is full. */
         boolean add(PendingMessage message) {
             boolean sameEntry = message.logIndex() == readingIndex;
-            // Never split a compact batch across commands. Each part on its own could look cheaper to copy as
-            // individual messages, while all parts together are larger than the batch.
+            // Never split a producer batch across copy commands. Each piece on its own could look cheaper to copy as
+            // individual messages, although all pieces together are larger than the batch.
             if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compact.isPresent())) {
                 clearUpTo = message.logIndex() - 1;
                 return false;

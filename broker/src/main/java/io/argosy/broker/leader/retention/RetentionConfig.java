@@ -22,7 +22,7 @@ public record RetentionConfig(
         double rejectShare,
         Duration ageInterval) {
 
-    /** The default {@code trimShare}. */
+    /** The default fraction of the log capacity at which the oldest messages are deleted regardless of age. */
     public static final double TRIM_SHARE = 0.75;
 
     public RetentionConfig {

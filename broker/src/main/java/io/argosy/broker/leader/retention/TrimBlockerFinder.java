@@ -27,7 +27,8 @@ record TrimBlockerFinder(
             Comparator.comparingLong(WriteBlockedTopic::logIndex);
 
     /**
-     * Returns the topics that retain an entry at or below the index, oldest entry first. May block on the state store.
+     * Returns the topics that must keep an unread message at or below the log index, ordered by their oldest such
+     * message. May block on the state store.
      */
     List<WriteBlockedTopic> upTo(long logIndex) {
         return keeping.get().stream()

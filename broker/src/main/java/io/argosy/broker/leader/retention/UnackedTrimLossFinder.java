@@ -15,10 +15,11 @@ record UnackedTrimLossFinder(ConsumerGroupViews groups, QueueIndex queues) {
     private record Queue(int topicId, int queueId) {}
 
     /**
-     * Finds the affected queues. May block on the state store.
+     * Finds the queues in which trimming the log up to the index may delete delivered but unacknowledged messages. May
+     * block on the state store.
      *
      * @param timeMillis the time of the trim, which also deletes messages that are past their topic's retention by then
-     * @return the first surviving offset of each queue that may have such messages below that offset
+     * @return for each affected consumer group and queue, the first offset that survives the trim
      */
     Map<GroupQueueKey, Long> deletedBy(long upToIndex, long timeMillis) {
         Map<Queue, Long> staying = new HashMap<>();

@@ -24,7 +24,10 @@ public final class UnreadDeletionMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(UnreadDeletionMonitor.class);
 
-    /** The minimum interval between scans, each of which visits the queues of all groups. */
+    /**
+     * The minimum interval between scans for messages that were deleted unread. A scan visits the queues of all
+     * consumer groups.
+     */
     static final long SCAN_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
@@ -72,14 +75,17 @@ public final class UnreadDeletionMonitor {
         this.nextLookNanos = nanoClock.getAsLong();
     }
 
-    /** Returns the losses found by the last scan, largest first. Callable from any thread. */
+    /**
+     * Returns how many messages were deleted unread, per consumer group and topic, as of the last scan. The largest
+     * loss comes first. Callable from any thread.
+     */
     public List<Loss> losses() {
         return losses;
     }
 
     /**
-     * Scans again if messages were deleted since the last scan. Call it from one thread, which may block on the state
-     * store.
+     * Recounts the messages that were deleted unread, if any messages were deleted since the last count. Call it from
+     * one thread, which may block on the state store.
      *
      * @param leading whether this replica is the leader; all replicas count losses, but only the leader logs warnings
      * @return the losses for which a warning was logged

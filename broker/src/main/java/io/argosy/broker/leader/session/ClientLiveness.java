@@ -21,8 +21,8 @@ public interface ClientLiveness {
     }
 
     /**
-     * Returns the filters that the group's live clients use in the topic. Returns empty while the subscriptions of some
-     * client are unknown, as after a leader change.
+     * Returns the filters with which the consumer group's live clients subscribe to the topic. Returns empty while the
+     * subscriptions of some client are unknown, as after a leader change.
      */
     Optional<Set<MessageFilter>> filters(String group, String topic);
 

@@ -66,23 +66,27 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      */
     public static final Duration GRACE = Duration.ofSeconds(35);
 
-    /** Maximum number of tracked clients. Additional clients count as gone once the grace period has ended. */
+    /**
+     * The maximum number of tracked clients. Further clients are treated as dead, except shortly after a leader change,
+     * when all unknown clients count as alive.
+     */
     private static final int CLIENTS_MAX = 200_000;
 
     /**
-     * The interval at which unchanged subscriptions are reported again, in case the leader has expired the client or
-     * had no memory for them.
+     * The interval at which a follower reports a client's unchanged subscriptions to the leader again, in case the
+     * leader has expired the client or had no memory for its subscriptions.
      */
     static final Duration REPORT_REFRESH = EXPIRY.dividedBy(2);
 
     /**
-     * The size limit for the topic lists in one report to the leader, because the leader parses it on a network thread.
-     * Lists that do not fit are sent in later reports.
+     * The size limit for the clients' topic lists in one report from a follower to the leader. The report must be small
+     * because the leader parses it on a network thread. Lists that do not fit are sent in later reports.
      */
     private static final int LISTS_BYTES_MAX = 1 << 20;
 
     /**
-     * The maximum number of invalid filters that are listed. Operators see further ones after they have fixed these.
+     * The maximum number of invalid subscription filters that are shown to operators for one consumer group. The others
+     * appear once those are fixed.
      */
     static final int INVALID_MAX = 20;
 
@@ -97,7 +101,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     /** The number of known clients of each user. */
     private final ConcurrentHashMap<String, Integer> ofUsers = new ConcurrentHashMap<>();
 
-    /** The clients that have closed at this replica since the last report. */
+    /** The clients that have closed at this replica since it last reported its clients to the leader. */
     private final ConcurrentLinkedQueue<String> goneSinceReport = new ConcurrentLinkedQueue<>();
 
     private final List<Consumer<String>> goneListeners = new CopyOnWriteArrayList<>();
@@ -108,13 +112,17 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private volatile long graceEndNanos;
     private volatile long ledSinceNanos;
-    /** The time of the last report. Only one thread creates reports. */
+    /**
+     * The time at which this replica last reported its clients to the leader. Only one thread creates these reports.
+     */
     private long reportedNanos;
 
     /**
+     * Creates an empty registry.
+     *
      * @param self the ID of this replica; 0 if operators do not need to know where clients are connected
      * @param nanoClock a monotonic clock
-     * @param memory the account for the clients' topic lists
+     * @param memory the memory limit to which the clients' topic lists are charged
      */
     public ClientRegistry(int self, LongSupplier nanoClock, LeaderMemoryBudget.Account memory) {
         this.self = self;
@@ -127,14 +135,17 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private static final class TrackedClient {
         volatile long seenNanos;
-        /** The time of the last request to this replica, excluding reports from other replicas. */
+        /**
+         * The time of the client's last request to this replica. Activity that other replicas report does not update
+         * it.
+         */
         volatile long seenHereNanos;
 
         volatile boolean seenHere;
         volatile boolean gone;
         /**
-         * Whether the client is gone only because it lost its connection to this replica. It may be using another
-         * replica.
+         * Whether the client is considered dead only because it lost its connection to this replica. It may still be
+         * using another replica.
          */
         volatile boolean goneFromHere;
 
@@ -164,8 +175,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         volatile boolean unreported = true;
 
         /**
-         * The client's last activity time as of the last report to the leader that included its type, group and
-         * subscriptions.
+         * The client's last activity time, as of when its full details were last reported to the leader. It determines
+         * when they are reported again.
          */
         volatile long reportedSeenNanos;
 
@@ -177,7 +188,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
         volatile long disconnectedNanos;
 
-        /** The rate of received messages; empty before the first message. Written while holding this object's lock. */
+        /**
+         * The rate at which this client receives messages; empty before the first message. Written while holding this
+         * object's lock.
+         */
         volatile Optional<EventRateMeter> rate = Optional.empty();
 
         /** Returns whether the client has announced its type. Programs that only query routes never do. */
@@ -196,8 +210,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Records a request like {@link #touch(String)}, along with its connection. For a forwarded request, this is the
-     * stream from the forwarding replica.
+     * Records that a client is active on the given connection. For a forwarded request, the connection is the stream
+     * from the forwarding replica.
      *
      * @return true if the client is new on this connection; the caller must then call {@link #ended} when the
      *     connection ends
@@ -219,7 +233,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Records a request like {@link #touch(String, Object)}, but only if the client has used the connection before.
+     * Records that a client is active, but only if it has used the given connection before.
      *
      * @return false if the connection is new, in which case nothing is recorded
      */
@@ -249,8 +263,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Records the end of a connection. After its last connection, a client counts as gone unless it is active again
-     * soon.
+     * Records that one of a client's connections has ended. If it was the last one, the client is considered dead
+     * unless it is active again soon.
      */
     public void ended(String clientId, Object connection) {
         TrackedClient client = clients.get(clientId);
@@ -329,8 +343,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Replaces the client's list of subscribed or published topics, and takes over the caller's reference to the new
-     * list.
+     * Replaces the client's list of subscribed or published topics. Lists are reference-counted, and the caller's
+     * reference to the new list passes to the client.
      */
     private void setTopics(TrackedClient client, Optional<TopicList> list, boolean reads) {
         Optional<TopicList> unused = list;
@@ -388,10 +402,13 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         unused.forEach(lists::release);
     }
 
-    /** Includes the filters of clients that left in the last two minutes, because they may be restarting. */
+    /**
+     * Returns the filters with which the consumer group subscribes to the topic; empty if some are unknown. Includes
+     * the filters of clients that left in the last two minutes, because those clients may be restarting.
+     */
     @Override
     public Optional<Set<MessageFilter>> filters(String group, String topic) {
-        // Filters are unknown during the grace period, and for clients beyond the maximum.
+        // Some clients may be unknown: shortly after a leader change, or when the limit on tracked clients is reached.
         if (nanoClock.getAsLong() - graceEndNanos < 0 || clients.size() >= CLIENTS_MAX) {
             return Optional.empty();
         }
@@ -444,8 +461,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Returns whether a live, authenticated client has this client ID. Some leases name only the ID without the user,
-     * but still belong to that client: those from before the user was created, or from a leader of an older version.
+     * Returns whether a live, authenticated client has this client ID. This finds the owner of a message lease that
+     * records only a client ID and no user. Such leases predate the user's creation, or come from a leader of an older
+     * version.
      */
     private boolean isAliveWithUser(String clientId) {
         String key = withUser.get(clientId);
@@ -469,10 +487,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Returns the live pull and remoting consumers that may be reading the topic, sorted and by consumer group.
+     * Returns the IDs of the live pull and remoting consumers that may be reading the topic, by consumer group.
      *
-     * @param hasProgress tests whether a group has offsets in the topic. A consumer that assigns its own queues
-     *     announces them late or never.
+     * @param hasProgress tests whether a group has offsets in the topic. If so, all its pull consumers are included,
+     *     because a consumer that assigns its own queues may never announce its topics.
      */
     public SortedMap<String, SortedSet<String>> pulling(String topic, Predicate<String> hasProgress) {
         SortedMap<String, SortedSet<String>> found = new TreeMap<>();
@@ -583,7 +601,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return counts;
     }
 
-    /** Returns the consumer groups that have a living client whose type and program match, with one such client's user. */
+    /**
+     * Returns the consumer groups that have a live client whose type and client library match the predicate. Each group
+     * is mapped to the user of one such client.
+     */
     public Map<String, String> usersByGroup(BiPredicate<ClientKind, ClientLibraryInfo> matches) {
         Map<String, String> users = new HashMap<>();
         clients.forEach((key, client) -> {
@@ -613,7 +634,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return readings.keySet();
     }
 
-    /** An invalid filter expression, because of which a client receives nothing from a topic. */
+    /** A client's invalid filter expression for a topic. The client receives no messages from that topic. */
     public record InvalidFilter(String clientId, String topic, boolean sql, String expression, String reason) {}
 
     /** Returns up to {@link #INVALID_MAX} invalid filters of the group's live consumers, sorted. */
@@ -670,9 +691,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      */
     private boolean isResolved(String clientId, long nowNanos) {
         TrackedClient client = clients.get(clientId);
-        // A disconnect is ignored if it predates this leader, because forwarding streams end on a leader change while
-        // their clients stay alive. Later activity counts only after a margin, because earlier activity may be reported
-        // slightly late.
+        // Do not declare the client dead if it disconnected before this replica became leader: forwarding streams end
+        // on a leader change while their clients stay alive. Also keep a client that was active well after the
+        // disconnect; a margin is needed because other replicas report activity slightly late.
         if (client == null
                 || !client.connections.isEmpty()
                 || client.seenNanos - client.disconnectedNanos > REPORTED_LATE_NANOS
@@ -689,7 +710,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return true;
     }
 
-    /** Merges another replica's report. */
+    /** Merges another replica's report about its clients into this registry. */
     public void merge(ClientReport report) {
         Function<String, List<String>> withId = report.getTellsUsers() ? List::of : keysById();
         for (ClientSighting sighting : report.getSeenList()) {
@@ -723,7 +744,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             client.gone = false;
             client.goneFromHere = false;
         }
-        // An entry without a type only reports activity; the client's details are unchanged.
+        // If the report has no type for the client, it only says that the client was active, and the details are
+        // unchanged.
         if (sighting.getClientType() != ClientKind.UNSPECIFIED.number() && clients.get(key) == client) {
             client.type = ClientKind.ofNumber(sighting.getClientType()).orElse(ClientKind.UNSPECIFIED);
             client.group = sighting.getGroup();
@@ -739,7 +761,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Creates a report for the leader.
+     * Creates this replica's report to the leader about the activity and subscriptions of its clients.
      *
      * @param everything whether to include all clients of this replica in full, instead of the changes since the last
      *     report

@@ -10,7 +10,7 @@ final class DepartedClients {
 
     static final Duration KEPT = Duration.ofHours(1);
 
-    /** Maximum number of entries. The oldest are dropped first. */
+    /** The maximum number of departed clients that are remembered. The oldest are dropped first. */
     static final int MAX = 10_000;
 
     private record Departure(String key, ClientDescription client, long atNanos) {}
@@ -26,14 +26,16 @@ final class DepartedClients {
         departures.addLast(new Departure(key, client, nowNanos));
     }
 
-    /** Drops the clients that timed out at this replica, because they may have moved to another one. */
+    /**
+     * Forgets the departed clients that timed out at this replica, because they may only have moved to another replica.
+     */
     synchronized void dropSilent() {
         departures.removeIf(departure -> departure.client.end() == ClientDescription.DepartureKind.SILENCE);
     }
 
     /**
-     * Visits each departed client with its {@link io.argosy.server.session.ClientKey}, oldest first, with ages as of
-     * now.
+     * Visits each departed client with its {@link io.argosy.server.session.ClientKey}, oldest first. The times since
+     * its last activity and its departure are brought up to date.
      */
     synchronized void all(long nowNanos, BiConsumer<String, ClientDescription> consumer) {
         dropOld(nowNanos);

@@ -7,14 +7,18 @@ import java.util.Set;
 /** A snapshot of the subscriptions that the live consumers of one group have announced. */
 public final class GroupSubscriptions {
 
-    /** The distinct topic lists. Consumers of one application share a list. */
+    /**
+     * The distinct lists of topics to which the group's consumers subscribe. Consumers with equal subscriptions share
+     * one list.
+     */
     private final Set<TopicList> lists = new HashSet<>();
 
     private boolean incomplete;
 
     void add(TopicList list) {
         lists.add(list);
-        // A pull consumer may assign its own queues without subscribing.
+        // An empty list means that the topics are unknown, because a pull consumer may assign its own queues without
+        // subscribing.
         incomplete |= list.filters().isEmpty();
     }
 

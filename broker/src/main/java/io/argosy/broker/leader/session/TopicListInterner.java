@@ -36,7 +36,7 @@ final class TopicListInterner {
     static final class SharedFilter {
         private final RawFilterExpression expression;
         private final LeaderMemoryBudget.Account charged;
-        // Guarded by the lock of the enclosing pool.
+        // The reference count. Guarded by the lock of the enclosing TopicListInterner.
         private int uses;
 
         /** The compiled filter, created when a leader first needs it. Written before {@link #made}. */
@@ -55,8 +55,8 @@ final class TopicListInterner {
         }
 
         /**
-         * Returns the compiled filter, or empty if the expression is invalid. Receive requests with it are then
-         * rejected.
+         * Returns the compiled filter, or empty if the expression is invalid. Receive requests with an invalid filter
+         * are rejected.
          */
         Optional<MessageFilter> filter() {
             if (!made) {
@@ -91,7 +91,7 @@ final class TopicListInterner {
         private final Map<String, SharedFilter> filters;
         private final long bytes;
         private final LeaderMemoryBudget.Account charged;
-        // Guarded by the lock of the enclosing pool.
+        // The reference count. Guarded by the lock of the enclosing TopicListInterner.
         private int uses;
 
         private TopicList(Map<String, SharedFilter> filters, LeaderMemoryBudget.Account charged) {
@@ -109,9 +109,10 @@ final class TopicListInterner {
     }
 
     /**
-     * Returns the interned list and adds a reference, which the caller must {@link #release} once.
+     * Returns the shared instance of a topic list and increments its reference count. The caller must {@link #release}
+     * it once.
      *
-     * @param user the user who is charged for the list and its filters, unless they are already stored
+     * @param user the user to whom the memory of the list and its filters is charged, unless they are already stored
      * @param topics the filter expression of each topic
      * @return the list; empty if there is no memory for it
      */

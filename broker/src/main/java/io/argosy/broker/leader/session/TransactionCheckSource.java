@@ -9,9 +9,10 @@ import java.util.function.Consumer;
 public interface TransactionCheckSource {
 
     /**
-     * Selects the next checks for the replica that sent the report; none if this replica is not the leader.
+     * Selects the next transaction status checks that the reporting replica should send to its producers. Selects none
+     * if this replica is not the leader.
      *
-     * @param answer called on any thread
+     * @param answer receives the checks, on any thread
      */
     void next(ClientReport report, Consumer<List<ProducerQuestion>> answer);
 }

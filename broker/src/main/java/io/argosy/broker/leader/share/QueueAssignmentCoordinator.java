@@ -26,14 +26,15 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Coordinates queue assignment on the leader, with one {@link QueueRebalancer} per consumer group and topic. The state is in
- * memory and ends with the term; members report their queues to the next leader. Everything except {@link #assign} runs
- * on the timer thread.
+ * Coordinates queue assignment on the leader, with one {@link QueueRebalancer} per consumer group and topic. The state
+ * is in memory and is lost on a leader change; members then report their queues to the new leader. Everything except
+ * {@link #assign} runs on the timer thread.
  *
  * <p>A topic that does not exist has no queues, so its consumers wait until it is created.
  *
- * <p>A new leader waits for the members of earlier leaders to report. It need not wait for a topic or consumer group
- * that was created in its own term, because a group is committed to the log before it is assigned queues.
+ * <p>Before it assigns queues, a new leader waits for members to report the queues that earlier leaders gave them. It
+ * need not wait for a topic or consumer group that was created in its own term, because a group is committed to the log
+ * before it is assigned queues.
  */
 public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
 
@@ -59,7 +60,10 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     /** Creates a consumer group unless it exists. */
     public interface GroupCreator {
 
-        /** Runs the action on any thread once the group exists, or fails the request if it cannot be created. */
+        /**
+         * Creates the consumer group if necessary, and then runs the action on any thread. Fails the request if the
+         * group cannot be created.
+         */
         void withGroup(String group, PendingRequest completion, Runnable action);
     }
 
@@ -76,7 +80,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     private boolean leading;
     private long term;
     /**
-     * Tests whether live members of a group may still own queues of a topic, which an earlier leader assigned to them.
+     * Tests, for a consumer group and a topic, whether live members may still own queues that an earlier leader
+     * assigned to them.
      */
     private BiPredicate<String, TopicView> sharedBefore = (group, topic) -> false;
 
@@ -183,8 +188,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
             return Optional.of("the broker group has " + readersOfAllMax
                     + " consumers that share topics already, which is the limit: close some");
         }
-        // Keep one user from taking all member slots: once half are used, a user may not hold more slots than remain
-        // free.
+        // Keep one user from exhausting the limit on consumers: once half of the limit is used, a user may not have
+        // more consumers than can still be added.
         if (!user.isEmpty()
                 && all >= free
                 && rebalancers.values().stream()
@@ -242,7 +247,10 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         }
     }
 
-    /** Ends the wait for members of earlier leaders, which have either reported or timed out by now. */
+    /**
+     * Stops waiting for consumers to report the queues that earlier leaders assigned to them. By now they have either
+     * reported or timed out.
+     */
     private void settle(long since) {
         if (leading && term == since) {
             sharedBefore = (group, topic) -> false;

@@ -55,7 +55,10 @@ final class QueueAssignor {
         return result;
     }
 
-    /** Moves as few queues as possible. The members that own the most queues get the larger shares. */
+    /**
+     * Assigns the queues so that as few as possible change owner. If they do not divide evenly, the members that now
+     * own the most queues get one extra.
+     */
     private static Map<String, BitSet> sticky(int queueCount, SortedMap<String, BitSet> held) {
         List<String> members = new ArrayList<>(held.keySet());
         // The sort is stable, so ties stay in name order.
@@ -84,7 +87,10 @@ final class QueueAssignor {
         return held.getOrDefault(member, new BitSet()).cardinality();
     }
 
-    /** Returns the number of queues for the member at this index. The first members get the remainder. */
+    /**
+     * Returns how many queues the member at the given position gets. If the queues do not divide evenly, the first
+     * members get one extra.
+     */
     private static int share(int queueCount, int members, int place) {
         return queueCount / members + (place < queueCount % members ? 1 : 0);
     }

@@ -26,7 +26,10 @@ final class QueueRebalancer {
     /** Maximum time that a request waits for a change of the assignment. */
     static final Duration WAIT_MAX = Duration.ofSeconds(2);
 
-    /** The session timeout of a member, measured from the end of its last request's waiting time. */
+    /**
+     * How long a member stays in the group without a new assignment request, measured from the time at which its last
+     * long poll times out.
+     */
     static final Duration SESSION_TIMEOUT = Duration.ofSeconds(8);
 
     /**
@@ -146,7 +149,10 @@ final class QueueRebalancer {
         }
     }
 
-    /** Drops a canceled request, so that no queue is granted in a response that the member would never get. */
+    /**
+     * Drops a member's canceled assignment request, so that no queue is granted in a response that the member would
+     * never get.
+     */
     void forget(Completion<BitSet> answer) {
         members.values().stream()
                 .filter(member -> member.waiting.filter(answer::equals).isPresent())
@@ -163,7 +169,10 @@ final class QueueRebalancer {
         }
     }
 
-    /** Ends the wait for members of earlier leaders, and assigns their queues. */
+    /**
+     * Stops waiting for members to report the queues that earlier leaders assigned to them, and assigns the unclaimed
+     * queues.
+     */
     void settle() {
         if (!settled) {
             settled = true;
@@ -171,7 +180,9 @@ final class QueueRebalancer {
         }
     }
 
-    /** Fails the waiting requests and removes all members, because the term has ended. */
+    /**
+     * Fails the waiting assignment requests and removes all members, because this replica's term as leader has ended.
+     */
     void end() {
         for (Member member : members.values()) {
             member.stopTimers();
@@ -182,8 +193,8 @@ final class QueueRebalancer {
     }
 
     /**
-     * Computes the target assignment. It is not recomputed after each handover step, which would move more queues than
-     * necessary.
+     * Computes the target assignment of queues to members. The target stays fixed while queues are handed over, because
+     * recomputing it after each handover would move more queues than necessary.
      */
     private void plan() {
         SortedMap<String, BitSet> held = new TreeMap<>();

@@ -5,29 +5,35 @@ import java.util.function.LongSupplier;
 /**
  * Paces the delivery of a backlog of due delayed messages, so that it does not crowd out producers. Used on one thread.
  *
- * <p>The bytes in flight to the log are limited. More messages are admitted only when half of the limit is free, so
- * that one scan of the index serves many entries.
+ * <p>The pacer limits the bytes of delayed messages that are proposed to the log but not yet applied. It admits more
+ * messages only when half of the limit is free, so that one scan for due messages fills many log entries.
  *
  * <p>While producers send, the limit is lower. When it is reached, delivery waits until nothing is in flight, and then
- * pauses for as long as that took. Producers thus have the log to themselves half of the time.
+ * pauses for as long as that wait took. Producers thus have the log to themselves half of the time.
  */
 final class DelayedDeliveryPacer {
 
     static final long WINDOW_BYTES = 8 << 20;
 
     /**
-     * The limit on the bytes of due messages in flight while producers are sending. It bounds how long a send can wait
-     * behind them in the log.
+     * The limit on the bytes of delayed messages that are being written to their queues while producers are sending. It
+     * bounds how long a producer's send can wait behind them in the log.
      */
     static final long SHARED_WINDOW_BYTES = 2 << 20;
 
-    /** The maximum pause in the delivery of due messages, so that producers that saturate the log cannot starve it. */
+    /**
+     * The longest that the delivery of delayed messages pauses in favor of producers. The limit keeps producers that
+     * saturate the log from starving delayed messages.
+     */
     static final long PAUSE_MILLIS_MAX = 25;
 
     /** Producers count as idle when no send was noticed for this long. */
     static final long IDLE_MILLIS = 50;
 
-    /** The bytes charged per message in addition to its size, which bounds the number of small messages in flight. */
+    /**
+     * The bytes added to each message's size when it is counted as in flight. This bounds the number of small messages
+     * in flight.
+     */
     static final int MESSAGE_OVERHEAD_BYTES = 256;
 
     private final LongSupplier sendCount;
@@ -60,7 +66,10 @@ final class DelayedDeliveryPacer {
         return bytes + (long) messages * MESSAGE_OVERHEAD_BYTES;
     }
 
-    /** Returns the bytes that may be proposed now. After 0, ask again when an entry completes or the pause ends. */
+    /**
+     * Returns how many bytes of due delayed messages may be proposed now. If the result is 0, call again when a
+     * proposal completes or {@link #pauseMillis} has passed.
+     */
     long freeBytes(long nowMillis) {
         boolean shared = producersAreActive(nowMillis);
         long windowBytes = shared ? SHARED_WINDOW_BYTES : WINDOW_BYTES;
@@ -75,7 +84,9 @@ final class DelayedDeliveryPacer {
         return full || draining || pauseMillis(nowMillis) > 0 ? 0 : windowBytes - inFlightBytes;
     }
 
-    /** Returns the remaining duration of the current pause, or 0. */
+    /**
+     * Returns how much longer the delivery of delayed messages is paused in favor of producers; 0 if it is not paused.
+     */
     long pauseMillis(long nowMillis) {
         return remaining(pauseEndMillis - nowMillis, PAUSE_MILLIS_MAX);
     }
@@ -89,7 +100,10 @@ final class DelayedDeliveryPacer {
         return remaining(idleFromMillis - nowMillis, IDLE_MILLIS) > 0;
     }
 
-    /** Returns the remaining time of a period, or 0 if it exceeds the maximum because the wall clock was set back. */
+    /**
+     * Returns the given remaining time, or 0 if it is negative or above {@code millisMax}. It can be above only if the
+     * wall clock was set back.
+     */
     private static long remaining(long millis, long millisMax) {
         return millis > 0 && millis <= millisMax ? millis : 0;
     }

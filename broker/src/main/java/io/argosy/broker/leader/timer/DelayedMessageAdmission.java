@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Decides whether a delayed or half message is accepted, based on its delivery time, the feature level and the number
- * of pending messages.
+ * Decides whether the broker accepts a delayed message or a half message (an uncommitted transactional message). The
+ * decision depends on the delivery time, the feature level and how many such messages are already stored.
  */
 public record DelayedMessageAdmission(
         String brokerGroup,
@@ -24,12 +24,20 @@ public record DelayedMessageAdmission(
 
     static final Duration MAX = Duration.ofDays(366);
 
-    /** The limit on pending messages, which bounds their space in each replica's state store. */
+    /**
+     * The maximum number of stored delayed and uncommitted transactional messages, which bounds their space in each
+     * replica's state store.
+     */
     private static final long MESSAGES_MAX = 10_000_000;
 
     private static final long BYTES_MAX = 32L << 30;
 
-    /** @param clockIsCompared whether the clock skew check has run, so that a wrong clock would have been detected */
+    /**
+     * Creates the admission check with the default limits.
+     *
+     * @param clockIsCompared whether this replica has compared its clock with the other replicas, so that a wrong clock
+     *     would have been detected
+     */
     public DelayedMessageAdmission(
             String brokerGroup, FeatureLevel features, PendingMessageTable waiting, BooleanSupplier clockIsCompared) {
         this(brokerGroup, features, waiting, clockIsCompared, MESSAGES_MAX, BYTES_MAX);
@@ -40,19 +48,20 @@ public record DelayedMessageAdmission(
         return features.isOn(Feature.ORDER);
     }
 
-    /** Returns whether all replicas support compact batches with message groups. */
+    /** Returns whether all replicas support batches of FIFO messages, which carry a message group (an ordering key). */
     public boolean mayOrderInBatches() {
         return features.isOn(Feature.BATCH_VERSION_2);
     }
 
-    /** Returns whether all replicas distinguish clients by their user. */
+    /** Returns whether all replicas identify a client by its user as well as its client ID. */
     public boolean knowsUsers() {
         return features.isOn(Feature.USERS_OF_CLIENTS);
     }
 
     /**
-     * Returns whether the message must be stored for later delivery instead of being enqueued now. Until the clock skew
-     * check has run, this is true even for a delivery time in the past, because the clock may be wrong.
+     * Returns whether the message must be stored for later delivery instead of being enqueued now. Until this replica
+     * has compared its clock with the other replicas, even a message that seems due is stored, because the clock may be
+     * wrong.
      */
     public boolean waits(PendingReleaseCondition until, long nowMillis) {
         return !(until instanceof PendingReleaseCondition.Time time)
@@ -74,7 +83,7 @@ public record DelayedMessageAdmission(
                 : Optional.empty();
     }
 
-    /** Returns the error if a message with this delivery condition cannot be accepted. */
+    /** Returns the error with which a delayed or transactional message is rejected; empty if it is accepted. */
     public Optional<BrokerError> problem(PendingReleaseCondition until, long nowMillis) {
         return until instanceof PendingReleaseCondition.Time time && time.millis() > nowMillis + MAX.toMillis()
                 ? Optional.of(new BrokerError(

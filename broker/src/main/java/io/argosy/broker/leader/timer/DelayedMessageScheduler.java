@@ -38,15 +38,21 @@ public final class DelayedMessageScheduler implements AutoCloseable {
 
     private static final int SCAN_MAX = 8192;
     /**
-     * The minimum number of messages per scan. The estimate of how many messages fit uses the average size of all
-     * pending messages, and the due ones may be much smaller.
+     * The minimum number of due messages that one scan looks for. A minimum is needed because the scan size is
+     * estimated from the average message size, and the due messages may be much smaller than average.
      */
     private static final int SCAN_MIN = 256;
 
     private static final long RETRY_MILLIS = 100;
-    /** The number of times that a new leader waits for the clock skew check; two seconds in total. */
+    /**
+     * How many times a new leader postpones the delivery of delayed messages until it has compared its clock with the
+     * other replicas; two seconds in total.
+     */
     private static final int COMPARISONS_MAX = 20;
-    /** The maximum interval between scans, because the wall clock may be adjusted. */
+    /**
+     * The maximum interval between scans for due messages. A timer alone is not enough, because the wall clock may be
+     * adjusted.
+     */
     private static final long RESCAN_MILLIS = 1000;
 
     private static final DueTicket BEGINNING = new DueTicket(0, 0);
@@ -65,13 +71,19 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     // The following fields are accessed only on the timer thread.
     private final TreeSet<DueTicket> inFlight = new TreeSet<>(ORDER);
     private final DelayedDeliveryPacer pacer;
-    /** The start of the next scan. All earlier messages are in flight, released or unreadable. */
+    /**
+     * The position, in order of delivery time, at which the next scan for due messages starts. All earlier messages are
+     * enqueued, being enqueued or unreadable.
+     */
     private DueTicket scanStart = BEGINNING;
-    /** The earliest message that was skipped because its log entry is unreadable. */
+    /** The earliest due message that a scan skipped because the log entry with its body is unreadable. */
     private Optional<DueTicket> firstUnread = Optional.empty();
 
     private boolean goesBack;
-    /** Whether a proposal has failed since the last scan, so that the next scan waits for the retry timer. */
+    /**
+     * Whether a proposal to enqueue due messages has failed since the last scan for them. If so, the next scan waits
+     * for the retry timer.
+     */
     private boolean rejected;
 
     private boolean leading;
@@ -80,8 +92,12 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private long alarmMillis = Long.MAX_VALUE;
 
     /**
-     * @param clockIsCompared whether the clock skew check has run, so that a wrong clock would have been detected
-     * @param sendCount a counter of send requests; a backlog of releases yields to sends
+     * Creates the scheduler and starts the first scan for due messages.
+     *
+     * @param clockIsCompared whether this replica has compared its clock with the other replicas, so that a wrong clock
+     *     would have been detected
+     * @param sendCount a counter of send requests; a backlog of due messages is delivered more slowly while producers
+     *     send
      */
     public DelayedMessageScheduler(
             CommandProposer proposals,
@@ -108,7 +124,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     }
 
     /**
-     * Triggers a scan without waiting for the timer. Thread-safe.
+     * Triggers a scan for due messages without waiting for the timer. Thread-safe.
      *
      * @return whether all messages that were due at the given time are in their queues
      */
@@ -201,8 +217,8 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     }
 
     /**
-     * Estimates how many due messages fit into the free bytes, so that a scan does not visit many more than can be
-     * enqueued now.
+     * Estimates how many due messages fit into the given number of bytes, so that a scan does not visit many more than
+     * can be enqueued now.
      */
     private long messagesThatFit(long freeBytes) {
         PendingMessageTable.Totals totals = waiting.totals();
@@ -210,7 +226,10 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         return Math.max(SCAN_MIN, Math.min(SCAN_MAX, freeBytes / DelayedDeliveryPacer.charge(1, averageBytes)));
     }
 
-    /** Proposes to enqueue the due messages, and returns the first one that did not fit into the free bytes. */
+    /**
+     * Proposes to enqueue due messages, up to a total size of about {@code freeBytes}. Returns the first message that
+     * did not fit.
+     */
     private Optional<DueTicket> release(List<DueTicket> due, long freeBytes, long nowMillis) {
         PendingEnqueueBatcher releases = new PendingEnqueueBatcher(nowMillis, this::propose);
         List<DueTicket> over = new ArrayList<>();
@@ -229,7 +248,8 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             } catch (StoreClosedException e) {
                 throw e;
             } catch (RuntimeException e) {
-                // Continue after any failure: the earlier messages are marked as in flight and must still be proposed.
+                // Skip this message, whatever the failure. The earlier messages of this loop are already marked as in
+                // flight, so they must still be proposed.
                 if (firstUnread.isEmpty()) {
                     log.warn("delayed messages are overdue, retrying reason={}", e.toString());
                 }

@@ -18,9 +18,10 @@ import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Ends the transactions of a producer's request at the leader: checks the permissions, passes each transaction to
- * {@link TransactionResolver} and collects the outcomes. If a half message is unreadable, only its own commit fails,
- * because the problem may last long. The whole request fails only if it contains nothing else.
+ * Handles a producer's request to commit or roll back transactions, at the leader. It checks the permissions, passes
+ * each transaction to {@link TransactionResolver} and collects the outcomes. If a transaction's message is unreadable,
+ * only that commit fails, because the problem may last long. The whole request fails for this reason only if all of its
+ * messages are unreadable.
  */
 public record EndTransactionProcessor(TransactionResolver ends, TopicAccessChecker uses) implements EndTransactionApi {
 

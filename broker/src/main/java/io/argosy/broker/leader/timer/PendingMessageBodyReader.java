@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads message bodies during one pass over pending messages. It remembers unreadable log entries, so that each is
- * tried once instead of once per message. Not thread-safe.
+ * Reads message bodies from the log during one scan over delayed or uncommitted transactional messages. It remembers
+ * unreadable log entries, so that each is tried once instead of once per message. Not thread-safe.
  */
 final class PendingMessageBodyReader {
 
@@ -20,7 +20,10 @@ final class PendingMessageBodyReader {
         this.bodies = bodies;
     }
 
-    /** Loads the message like {@link PendingMessageReader#withBytes}, but fails immediately if its entry has already failed. */
+    /**
+     * Returns the message with its body loaded. Fails without a disk read if an earlier read of the same log entry has
+     * failed.
+     */
     Optional<PendingMessage> whole(PendingMessage message) {
         UnreadableException before = failed.get(message.logIndex());
         if (before != null && message.isInLog()) {

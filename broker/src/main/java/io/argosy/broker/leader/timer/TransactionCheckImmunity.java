@@ -4,9 +4,9 @@ import io.argosy.broker.log.EditableMessage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Computes the check immunity of a half message: the time after it was stored during which no transaction status check
- * is sent. A producer with a slow local transaction can extend this time with a message property, so every leader
- * computes the same value.
+ * Computes a transaction's check immunity: how long after storing the transactional message the broker waits before it
+ * first asks the producer for the outcome. A producer with a slow local transaction can extend this time. It does so
+ * with a message property, so every leader computes the same value.
  */
 final class TransactionCheckImmunity {
 
@@ -17,8 +17,8 @@ final class TransactionCheckImmunity {
     private TransactionCheckImmunity() {}
 
     /**
-     * Returns the immunity time, which is at least {@link TransactionCheckScheduler#FIRST_MILLIS}. That minimum also applies if the
-     * property is not a number.
+     * Returns the delay before the first transaction status check, as the message requests it. The delay is at least
+     * {@link TransactionCheckScheduler#FIRST_MILLIS}, which also applies if the requested value is not a number.
      */
     static long millisOf(EditableMessage half) {
         long millis = half.transactionRecoveryDuration()

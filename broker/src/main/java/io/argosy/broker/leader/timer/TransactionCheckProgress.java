@@ -11,8 +11,8 @@ public interface TransactionCheckProgress {
     int checks(PendingMessage half);
 
     /**
-     * Returns the milliseconds until the next status check, or 0 if none remains. An overdue check, which may be
-     * waiting for a producer, gives 1.
+     * Returns the milliseconds until the transaction's next status check, or 0 if all its checks have been sent.
+     * Returns 1 if the check is overdue, for example because no producer is connected.
      */
     long nextCheckMillis(PendingMessage half);
 }

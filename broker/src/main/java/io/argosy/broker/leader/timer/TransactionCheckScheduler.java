@@ -36,10 +36,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the status checks for open transactions. The first check is due after 6 s or the message's
- * {@link TransactionCheckImmunity}, and each further check 30 s after the previous one. Replicas poll for checks on behalf of
- * their producers and report which ones they delivered; only delivered checks count. The counts are not replicated, so
- * a new leader starts from zero.
+ * Schedules status checks, which ask a producer whether an open transaction should be committed or rolled back. The
+ * first check is due after 6 s, or later if the message requests that ({@link TransactionCheckImmunity}). Each further
+ * check is due 30 s after the previous one. Replicas poll the leader for checks on behalf of their producers and report
+ * which ones they delivered; only delivered checks count. The counts are not replicated, so a new leader starts from
+ * zero.
  */
 public final class TransactionCheckScheduler
         implements TransactionCheckSource, TransactionCheckProgress, AutoCloseable {
@@ -54,17 +55,17 @@ public final class TransactionCheckScheduler
     public static final int CHECKS = 15;
 
     /**
-     * The time within which a healthy replica reports the delivery of a status check. Afterwards the check is offered
-     * again.
+     * How long the leader waits for a replica to confirm that it has delivered a transaction status check to a
+     * producer. Afterwards the check is offered to the replicas again.
      */
     static final long GIVEN_MILLIS = TimeUnit.SECONDS.toMillis(10);
 
-    /** The user property that numbers the checks of a transaction, from 1. */
+    /** The message property that tells the producer which status check of the transaction this is, counting from 1. */
     static final String CHECK_TIMES = "TRANSACTION_CHECK_TIMES";
 
     /**
-     * The size limit of the checks in one response to a replica, well below the frame limit. The last message may
-     * exceed it.
+     * The size limit of the transaction status checks in one response to a replica, well below the maximum frame size.
+     * The last check may exceed it.
      */
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
@@ -81,7 +82,11 @@ public final class TransactionCheckScheduler
     private final TransactionCheckTracker open;
     private View ledAs = View.NONE;
 
-    /** @param memory the budget for tracking open transactions */
+    /**
+     * Creates the scheduler.
+     *
+     * @param memory the memory limit to which tracked open transactions are charged
+     */
     public TransactionCheckScheduler(
             String brokerGroup,
             LeadershipView leadership,
@@ -106,8 +111,8 @@ public final class TransactionCheckScheduler
     }
 
     /**
-     * Returns whether a half message is old enough to have had all its status checks, so that an operator should
-     * inspect it.
+     * Returns whether an open transaction is old enough to have had all its status checks. Its producer is not asked
+     * again, so an operator should inspect it.
      */
     public static boolean isParked(long ageMillis) {
         return ageMillis > FIRST_MILLIS + CHECKS * NEXT_MILLIS;
@@ -126,8 +131,8 @@ public final class TransactionCheckScheduler
         }
         long nextMillis = progress.nextMillis();
         try {
-            // A message can ask for a later first check. Read that from the message, because the tracker learns it only
-            // after a producer of the topic has connected.
+            // A message can request a later first status check. Read that time from the message itself, because it is
+            // tracked in memory only once a producer of the topic has connected.
             nextMillis = Math.max(
                     nextMillis,
                     bodies.withBytes(half)
@@ -139,7 +144,11 @@ public final class TransactionCheckScheduler
         return Math.max(1, nextMillis - clock.millis());
     }
 
-    /** @param half a half message whose bytes are loaded */
+    /**
+     * Returns the time at which a transaction's first status check is due.
+     *
+     * @param half the transaction's uncommitted message, with its bytes loaded
+     */
     private static long firstCheckMillis(PendingMessage half) {
         try {
             return half.dueMillis()
@@ -150,7 +159,10 @@ public final class TransactionCheckScheduler
         }
     }
 
-    /** Discards the check progress after a leadership change, because other leaders may have sent checks meanwhile. */
+    /**
+     * Discards the counts and times of transaction status checks if the leader has changed, because other leaders may
+     * have sent checks meanwhile.
+     */
     private void follow() {
         View view = leadership.view();
         if (!view.equals(ledAs)) {
@@ -203,7 +215,7 @@ public final class TransactionCheckScheduler
             try {
                 whole = reads.whole(half).filter(PendingMessage::isPending);
             } catch (PendingMessageReader.UnreadableException e) {
-                // The check does not count, and is offered again later.
+                // The message is unreadable, so no status check is sent or counted. The check is offered again later.
                 return reads.failedEntries() < RESPONSE_CHECKS_MAX;
             }
             long firstMillis =
@@ -230,7 +242,7 @@ public final class TransactionCheckScheduler
             return Optional.empty();
         }
         try {
-            // Clients decode the half message like a delivered message.
+            // Encode the uncommitted message like a delivered message, because clients decode both in the same way.
             DeliveryMetadata facts = new DeliveryMetadata(
                     "", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty());
             EditableMessage message = EditableMessage.parse(

@@ -28,9 +28,9 @@ final class TransactionCheckTracker {
     static final int TRANSACTION_BYTES = 256;
 
     /**
-     * The maximum number of transactions of one topic that wait in memory for their first status check. Later ones stay
-     * in the store, so that a producer that asks for a late first check does not take the memory that other topics
-     * need.
+     * The maximum number of one topic's transactions that are tracked in memory while their first status check is
+     * postponed at the producer's request. Further transactions stay only in the state store, so that they do not take
+     * the memory that other topics need.
      */
     static final int IMMUNE_MAX = 2000;
 
@@ -62,7 +62,10 @@ final class TransactionCheckTracker {
     }
 
     private static final class Topic {
-        /** The scan position. Earlier transactions that are not in memory have had their last status check. */
+        /**
+         * The position up to which this topic's open transactions were loaded from the state store. An earlier
+         * transaction that is no longer in memory has had its last status check.
+         */
         volatile DueTicket scannedTo = new DueTicket(0, 0);
 
         final TreeSet<OpenTransaction> queue =
@@ -73,7 +76,8 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * The time limit of a scan, because the requesting replica is waiting. The next scan resumes at the same position.
+     * The time limit of one scan for transactions that are due for a status check, because a replica is waiting for the
+     * result. The next scan resumes where this one stopped.
      */
     private static final long SCAN_MILLIS_MAX = 500;
 
@@ -108,11 +112,12 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Passes the half messages of these topics that are due for a status check to the callback. Unchecked transactions
-     * come first, so that each gets its first check before any gets its second.
+     * Passes each open transaction of the given topics that is due for a status check to the callback. Unchecked
+     * transactions come first, so that each gets its first check before any gets its second.
      *
-     * @param patienceMillis the time after which a message is offered again, unless {@link #checkSent} is called first
-     * @param taker the callback, which returns false when it accepts no more messages
+     * @param patienceMillis the time after which a transaction is offered again, unless {@link #checkSent} is called
+     *     first
+     * @param taker the callback, which returns false when it accepts no more transactions
      */
     void offerDue(Set<Integer> topicIds, long patienceMillis, Predicate<PendingMessage> taker) {
         long nowMillis = clock.millis();
@@ -137,11 +142,11 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Offers the transactions that are due for their first status check. The scan stops at a half message whose user
-     * has reached the memory limit. It then removes that topic from {@code wanted}, so that the next scan gets past the
-     * topic's backlog.
+     * Passes the transactions that are due for their first status check to the callback. The scan stops at a
+     * transaction whose user has no memory left for tracking it. That transaction's topic is then removed from
+     * {@code wanted}, so that the next scan can proceed to other topics.
      *
-     * @return false if the callback accepts no more messages
+     * @return false if the callback accepts no more transactions
      */
     private boolean offerNew(
             Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<PendingMessage> taker) {
@@ -200,7 +205,10 @@ final class TransactionCheckTracker {
         return share.take(TRANSACTION_BYTES);
     }
 
-    /** Offers the transactions that are due for another check, round-robin across the topics. */
+    /**
+     * Passes the tracked transactions that are due for another status check to the callback, round-robin across the
+     * topics.
+     */
     private void offerAgain(
             Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<PendingMessage> taker) {
         HashSet<Topic> left = new HashSet<>(wanted.values());
@@ -247,7 +255,8 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Makes the check immediately available to other replicas, because the requesting replica has no eligible producer.
+     * Makes a transaction's status check immediately available to other replicas. Called when the replica that polled
+     * for checks has no producer that may answer it.
      */
     void leave(long ticket) {
         OpenTransaction open = byTicket.get(ticket);
@@ -258,8 +267,8 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Defers the status check until the given time. The transaction is still revisited at the usual check interval,
-     * because it will probably end much earlier and its memory can then be freed.
+     * Defers a transaction's status check until the given time. The transaction is still looked up at the usual
+     * interval between checks, because it will probably end much earlier and can then be dropped from memory.
      */
     void postpone(long ticket, long untilMillis) {
         OpenTransaction open = byTicket.get(ticket);

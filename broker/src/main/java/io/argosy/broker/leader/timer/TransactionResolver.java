@@ -42,7 +42,10 @@ public final class TransactionResolver {
 
     private static final int ROUNDS_MAX = 4;
     private static final int ROUND_ENDS_MAX = 1024;
-    /** The queue limit. Further requests are rejected while the log or the state machine is stalled. */
+    /**
+     * The maximum number of commits and rollbacks that wait to be proposed. Further ones are rejected, which happens
+     * while the log or the state machine is stalled.
+     */
     private static final int QUEUED_MAX = 100_000;
 
     private static final Logger log = LoggerFactory.getLogger(TransactionResolver.class);
@@ -56,7 +59,7 @@ public final class TransactionResolver {
         /** The transaction belongs to another broker group. */
         ELSEWHERE,
         BUSY,
-        /** This leader currently cannot read the half message. */
+        /** This leader currently cannot read the transaction's message from its log. */
         UNREADABLE,
         NOT_LEADER,
         OUTCOME_UNKNOWN
@@ -95,8 +98,8 @@ public final class TransactionResolver {
 
     /** Commits or rolls back one transaction for a client or an operator. Thread-safe. */
     public void end(RecallHandle id, boolean commit, Consumer<EndResult> answer) {
-        // Reject an ID from another broker group, because its ticket (the half message's number) would identify a
-        // different transaction in this one.
+        // Reject a transaction ID from another broker group. Each broker group numbers its own transactions, so the ID
+        // could match an unrelated transaction here.
         if (!id.brokerGroup().equals(brokerGroup)) {
             answer.accept(EndResult.ELSEWHERE);
             return;
@@ -120,8 +123,8 @@ public final class TransactionResolver {
     }
 
     /**
-     * Ends the transactions of a range of half messages with consecutive IDs (tickets). If the range commits a whole
-     * compact batch, the batch is enqueued unchanged.
+     * Commits or rolls back a range of transactions with consecutive IDs. If the range commits all messages of one
+     * producer batch, the batch is enqueued unchanged.
      *
      * @param answer called once per transaction, with its index in the range
      */
@@ -133,7 +136,8 @@ public final class TransactionResolver {
                 end(id, run.commit(), ended -> answer.accept(ended, number));
             }
         };
-        // A single transaction is cheaper in a log entry that it shares with others.
+        // Only commits of several transactions get their own log entry. A single one is cheaper to batch with other
+        // requests.
         if (run.commit() && run.count() > 1 && ofGroup.equals(brokerGroup)) {
             workers.execute(() -> commitWhole(run, answer, singly));
         } else {
@@ -142,8 +146,8 @@ public final class TransactionResolver {
     }
 
     /**
-     * Tries to commit a whole batch with one entry. Unless that commits every message, each transaction is then
-     * resolved individually.
+     * Tries to commit all transactional messages of one producer batch with a single log entry. If that does not commit
+     * every message, falls back to committing each transaction individually.
      */
     private void commitWhole(TicketRange run, ObjIntConsumer<EndResult> answer, Runnable singly) {
         Optional<CompactBatch> batch = wholeBatch(run);
@@ -198,8 +202,8 @@ public final class TransactionResolver {
     }
 
     /**
-     * A set of resolutions whose entries are proposed together. The next round may begin when all entries have an
-     * outcome.
+     * A batch of commits and rollbacks whose log entries are proposed together. Another batch may take its place once
+     * all these entries have an outcome.
      */
     private final class Round {
 
@@ -251,8 +255,8 @@ public final class TransactionResolver {
         }
 
         /**
-         * Confirms the leadership before reporting an unknown transaction. The producer gives up on that error, and a
-         * stale leader lacks the newest transactions.
+         * Reports a transaction as unknown, but only after a quorum has confirmed that this replica is still the
+         * leader. A deposed leader lacks the newest transactions, and the producer does not retry after this error.
          */
         private void answerOnceConfirmed(Decision decision) {
             open.incrementAndGet();
@@ -262,7 +266,8 @@ public final class TransactionResolver {
                             (index, failure) -> {
                                 try {
                                     runSafely(decision, () -> {
-                                        // If the transaction exists by now, the request is retried and finds it.
+                                        // If the leadership is unconfirmed or the transaction exists by now, respond
+                                        // with NOT_LEADER so that the request is retried.
                                         boolean comesAgain = failure != null
                                                 || find(decision).isPresent();
                                         answer(
@@ -305,7 +310,8 @@ public final class TransactionResolver {
         private void decided(List<Decision> decisions, CommandProposer.Outcome<?> outcome) {
             try {
                 for (Decision decision : decisions) {
-                    // Another entry may have ended the transaction first, so read the resolution from the state.
+                    // Another log entry may have committed or rolled back the transaction first, so read the outcome
+                    // from the state store.
                     runSafely(
                             decision,
                             () -> answer(

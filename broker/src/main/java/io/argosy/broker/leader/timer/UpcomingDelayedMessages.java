@@ -20,12 +20,12 @@ public record UpcomingDelayedMessages<T>(List<T> messages, OptionalLong scanEndM
     }
 
     /**
-     * Reads the next delayed messages from the state store.
+     * Reads the delayed messages that are due next from the state store.
      *
-     * @param wanted selects the messages
-     * @param told extracts the data to keep, because a list of large messages with their bodies would not fit into
+     * @param wanted selects the messages to include
+     * @param told extracts the data to keep from each message, because many large message bodies would not fit into
      *     memory
-     * @param max the maximum size of the result
+     * @param max the maximum number of messages in the result
      * @param looksMax the maximum number of messages to scan, across all topics
      */
     public static <T> UpcomingDelayedMessages<T> of(

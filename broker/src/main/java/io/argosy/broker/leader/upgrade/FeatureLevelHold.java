@@ -52,12 +52,12 @@ public final class FeatureLevelHold {
         }
     }
 
-    /** Returns the advertised level. Callable from any thread. */
+    /** Returns the highest feature level that this replica advertises as supported. Callable from any thread. */
     public int level() {
         return level;
     }
 
-    /** Limits the advertised level to {@code newLevel}. The change is durable on return. */
+    /** Caps the feature level that this replica advertises as supported. The change is durable on return. */
     public synchronized void hold(int newLevel) throws IOException {
         if (newLevel >= Feature.LEVEL_SUPPORTED) {
             Files.deleteIfExists(file);

@@ -41,12 +41,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class FeatureLevelUpgrader {
 
-    /** The waiting period in which an operator can verify the new version and still roll back. */
+    /**
+     * How long all replicas must support a higher feature level before it is enabled automatically. During this time an
+     * operator can verify the new version and still roll back.
+     */
     static final Duration STEADY = Duration.ofMinutes(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
-    /** The polling interval in a new broker group, whose first clients may already need the highest level. */
+    /**
+     * The interval at which a new broker group polls its members for their feature levels. It is short, because the
+     * first clients may already need the highest level.
+     */
     private static final Duration FIRST_INTERVAL = Duration.ofMillis(500);
 
     private static final Duration ROUND_TIMEOUT = Duration.ofSeconds(15);
@@ -63,11 +69,14 @@ public final class FeatureLevelUpgrader {
 
     private final Queue<CompletableFuture<Outcome>> requests = new ConcurrentLinkedQueue<>();
     /**
-     * The number of replicas that are being added to the group. Their feature levels are not covered by the current
-     * poll of the members.
+     * The number of replicas that are being added to the broker group. The feature level does not rise meanwhile,
+     * because the poll of the members' levels does not include them.
      */
     private final AtomicInteger joiningReplicas = new AtomicInteger();
-    /** The level that is proposed but not yet committed, or 0. A new replica must already support it. */
+    /**
+     * The feature level that is proposed but not yet committed, or 0. A replica that is being added must already
+     * support it.
+     */
     private volatile int proposed;
 
     private volatile Optional<Duration> risesIn = Optional.empty();
@@ -76,7 +85,7 @@ public final class FeatureLevelUpgrader {
     private Optional<PollRound> round = Optional.empty();
     private long askedNanos;
     private Optional<Members> counted = Optional.empty();
-    /** For each level, the time since which all members have advertised it. */
+    /** For each feature level, the time since which all members have continuously reported that they support it. */
     private final Map<Integer, Long> steadySinceNanos = new TreeMap<>();
 
     /** The result of an operator's request to raise the level. */
@@ -97,7 +106,7 @@ public final class FeatureLevelUpgrader {
         record NotLeader(Optional<ReplicaId> leader) implements Outcome {}
     }
 
-    /** The membership and term to which the polling results apply. */
+    /** The Raft term and membership for which the members' feature levels were polled. */
     private record Members(long term, Membership membership) {}
 
     /**
@@ -119,7 +128,7 @@ public final class FeatureLevelUpgrader {
                     : OptionalInt.empty();
         }
 
-        /** Returns the highest level that all replicas support, or 0 if a replica did not respond. */
+        /** Returns the highest feature level that all replicas support, or 0 if a replica did not respond. */
         int common() {
             return answers.keySet().stream()
                     .mapToInt(member -> of(member).orElse(0))
@@ -152,14 +161,14 @@ public final class FeatureLevelUpgrader {
         this.askedNanos = nanoClock.getAsLong() - POLL_INTERVAL.toNanos();
     }
 
-    /** Returns the remaining time until the level rises automatically, or empty if no upgrade is pending. */
+    /** Returns the remaining time until the feature level rises automatically, or empty if no upgrade is scheduled. */
     public Optional<Duration> risesIn() {
         return risesIn;
     }
 
     /**
-     * Raises the level without the waiting period, if all members support a higher one. A later {@link #check}
-     * completes the future.
+     * Raises the feature level without the usual ten-minute wait, if all members support a higher one. A later
+     * {@link #check} completes the future.
      */
     public CompletableFuture<Outcome> raiseNow() {
         CompletableFuture<Outcome> wish = new CompletableFuture<>();
@@ -185,7 +194,8 @@ public final class FeatureLevelUpgrader {
     }
 
     /**
-     * Polls the members and raises the level when it is due. Call it frequently.
+     * Polls the members for the feature levels that they support, and raises the broker group's level when that is due.
+     * Call it frequently.
      *
      * @param ask requests the feature level of another member
      */
@@ -257,8 +267,8 @@ public final class FeatureLevelUpgrader {
                 risesIn = Optional.of(Duration.ofNanos(leftNanos));
             }
         }
-        // Require all entries from before the poll to be committed. Otherwise a pending membership change could add a
-        // replica whose level was not polled.
+        // Raise the level only if all entries from before the members were polled are committed. Otherwise an
+        // uncommitted membership change could add a replica whose level is unknown.
         if (next.isPresent() && status.commitIndex() >= over.lastIndex()) {
             raise(next.getAsInt());
         } else if (next.isEmpty()) {

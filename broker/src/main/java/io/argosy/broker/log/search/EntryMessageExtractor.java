@@ -25,13 +25,13 @@ import java.util.function.Supplier;
 /**
  * Extracts the messages that match a search from a log entry.
  *
- * @param topics resolves topic names, which compact batches do not store
+ * @param topics resolves topic IDs to names, because batches from the Argosy client store only the ID
  */
 record EntryMessageExtractor(TopicCatalog topics) {
 
     /**
-     * Passes the entry's matching messages to {@code found}, in order. It does not check whether they were actually
-     * enqueued.
+     * Passes the log entry's matching messages to {@code found}, in order. This may include messages that never reached
+     * a queue, such as duplicates.
      */
     void find(LogEntry entry, SearchMatcher matcher, Consumer<MessageLogOccurrence> found) {
         if (entry.type() != EntryType.COMMAND) {
@@ -120,9 +120,10 @@ record EntryMessageExtractor(TopicCatalog topics) {
     }
 
     /**
-     * Finds the matches in a compact batch. Finds none if the topic is deleted or the bodies cannot be decompressed.
+     * Finds the matching messages in a batch from the Argosy client. Finds none if the topic is deleted or the bodies
+     * cannot be decompressed.
      *
-     * @param firstOrdinal the ordinal of the batch's first message within the entry
+     * @param firstOrdinal the position of the batch's first message among all messages of the log entry
      */
     private void compact(
             LogEntry entry,

@@ -16,8 +16,9 @@ record IndexedLogRange(long from, long to, long firstMillis, long lastMillis, lo
      * The location of a Bloom filter in an index file.
      *
      * @param file the number in the file's name
-     * @param position the byte position of the filter, which is followed by the commit times
-     * @param keysByTopic whether the filter has the first format, in which a key's hash depends on the topic
+     * @param position the byte position of the filter, which is followed by the commit times of the log entries that it
+     *     covers
+     * @param keysByTopic whether the filter has the old format, in which the hash of a message key depends on the topic
      */
     record FilterLocation(long file, long position, int filterBytes, int momentsBytes, int crc, boolean keysByTopic) {}
 }

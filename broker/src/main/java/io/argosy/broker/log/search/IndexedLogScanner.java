@@ -23,17 +23,17 @@ final class IndexedLogScanner {
     private static final long STRIDE_BYTES = 1 << 20;
 
     /**
-     * The maximum number of matches that are buffered so that they can be returned newest first. It equals the size of
-     * one result page.
+     * The maximum number of matching messages that are buffered in a newest-first search, which reads forward and then
+     * reverses the matches. It equals the size of one result page.
      */
     private static final int HELD_MAX = 1000;
 
     private static final long HELD_BYTES_MAX = SearchPageBuilder.BYTES_MAX;
 
     /**
-     * An inclusive range of log indexes.
+     * An inclusive range of log indexes to scan.
      *
-     * @param part the indexed range whose filter covers these entries; empty if there is none
+     * @param part the enclosing range that has a Bloom filter; empty if these entries are not indexed
      */
     private record ScanRange(long from, long to, Optional<IndexedLogRange> part) {}
 
@@ -43,9 +43,9 @@ final class IndexedLogScanner {
     private int stride = STRIDE_MIN;
 
     /**
-     * Creates a search.
+     * Creates a scanner for one search.
      *
-     * @param over tests whether the time or byte budget is exhausted
+     * @param over tests whether the search has reached its limit on time or on bytes read
      */
     IndexedLogScanner(LogIndexer index, MessageLog log, Predicate<SequentialLogReader> over) {
         this.index = index;
@@ -57,15 +57,17 @@ final class IndexedLogScanner {
         return scan;
     }
 
-    /** Returns whether the time or byte budget is exhausted. */
+    /** Returns whether the search has reached its limit on time or on bytes read. */
     boolean isOver() {
         return over.getAsBoolean();
     }
 
     /**
-     * Visits the entries in [from, to] in order, skipping the ranges that {@code sieve} excludes.
+     * Visits the log entries in [from, to] in order, skipping each log range whose Bloom filter fails the test
+     * {@code sieve}.
      *
-     * @return the index at which to resume if the budget ran out; empty if the scan finished or the visitor stopped it
+     * @return the index at which to resume if the search reached its time or byte limit; empty if the scan finished or
+     *     the visitor stopped it
      */
     Optional<Long> entries(long from, long to, Predicate<FilterData> sieve, Predicate<LogEntry> visitor) {
         long at = from;
@@ -83,10 +85,10 @@ final class IndexedLogScanner {
     }
 
     /**
-     * Visits the matching messages between two positions, newest first if {@code to} is lower than {@code from}.
+     * Visits the matching messages between two log positions, newest first if {@code to} is lower than {@code from}.
      *
      * @param visitor returns false to stop the search
-     * @return the position at which to resume if the budget ran out
+     * @return the position at which to resume if the search reached its time or byte limit
      */
     Optional<SearchPosition> messages(
             EntryMessageExtractor messages,
@@ -152,7 +154,10 @@ final class IndexedLogScanner {
         return Optional.empty();
     }
 
-    /** A bounded buffer of the last matches before a position, in log order. It always keeps at least one match. */
+    /**
+     * A bounded buffer that keeps the newest matching messages of a forward scan, in log order. It always keeps at
+     * least one message.
+     */
     private static final class NewestMatches {
         final Deque<MessageLogOccurrence> held = new ArrayDeque<>();
         long bytes;

@@ -4,14 +4,14 @@ import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 
 /**
- * Records when log entries were seen committed, as pairs of log index and time. When it is full, every second pair is
- * dropped. Thread-safe.
+ * Records when this replica saw log entries committed, as samples of log index and time. When the sample buffer is
+ * full, every second sample is dropped. Thread-safe.
  */
 final class LogIndexCommitTimes {
 
     private static final int MAX = 1024;
 
-    /** The encoded value of an unknown time. */
+    /** The value that stands for an unknown commit time in serialized samples. */
     private static final long UNKNOWN = 0;
 
     private final long[] indexes = new long[MAX];
@@ -41,7 +41,9 @@ final class LogIndexCommitTimes {
         count++;
     }
 
-    /** Returns the earliest recorded time at which the entry was committed, or empty if there is none. */
+    /**
+     * Returns the earliest recorded time by which the log entry was known to be committed, or empty if there is none.
+     */
     synchronized OptionalLong of(long index) {
         for (int i = 0; index > unknownUpTo && i < count; i++) {
             if (indexes[i] >= index) {

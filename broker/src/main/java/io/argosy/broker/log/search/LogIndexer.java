@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds the Bloom filters of the search index on its own low-priority thread.
+ * Builds the Bloom filters of the message search index on its own low-priority thread.
  *
- * <p>While the log is written at a high rate, new entries are not in the page cache, and an indexer that reads them
- * from disk would never catch up. It then indexes only entries in the tail cache, and fills the gaps when the rate
- * falls. Searches read the log where no filter exists.
+ * <p>While the log is written at a high rate, new entries are not in the page cache, and an indexer that read them from
+ * disk would never catch up. The indexer then handles only the entries that Raft still has in memory, and fills the
+ * gaps when the rate falls. Searches read the log directly where no filter exists.
  */
 public final class LogIndexer implements AutoCloseable {
 
@@ -36,10 +36,16 @@ public final class LogIndexer implements AutoCloseable {
     /** The amount of log that one Bloom filter covers. */
     static final long PART_BYTES = 8 << 20;
 
-    /** The pause when there are no new entries, and after indexing a range that had to be read from disk. */
+    /**
+     * How long the indexer sleeps when there are no new log entries, and after indexing entries that had to be read
+     * from disk.
+     */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The pause at a high write rate, when entries stay in the tail cache for only about 100 ms. */
+    /**
+     * How long the indexer sleeps while the log is written at a high rate. It is short, because new entries then stay
+     * in memory for only about 100 ms.
+     */
     private static final long BUSY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static final long ERROR_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -117,8 +123,8 @@ public final class LogIndexer implements AutoCloseable {
     /**
      * Starts the indexer thread with custom parameters.
      *
-     * @param partBytes the amount of log that one filter covers
-     * @param isBusyAfter detects a high write rate, like {@link HighWriteRateDetector#isHighAfter}
+     * @param partBytes the number of log bytes that one Bloom filter covers
+     * @param isBusyAfter tests whether the log's write rate is high, given the bytes written since the last call
      */
     static LogIndexer start(
             RaftNode node,
@@ -196,7 +202,8 @@ public final class LogIndexer implements AutoCloseable {
         if (oldest != null && oldest.getValue().to() < first) {
             files.trim(first);
         }
-        // Searching all ranges for gaps is slow, so do it only if ranges were removed or older entries were backfilled.
+        // Searching the whole log for unindexed entries is slow. Do it only if Bloom filters were removed or the start
+        // of the log has moved.
         long removed = files.removals();
         boolean all = removed != removals || first > from || first < knownFirst;
         removals = removed;
@@ -226,7 +233,7 @@ public final class LogIndexer implements AutoCloseable {
         return false;
     }
 
-    /** Returns the first index at or after {@code first} that no filter covers. */
+    /** Returns the first log index at or after {@code first} that no Bloom filter covers. */
     private long firstGap(long first) {
         long gap = Math.max(1, first);
         Map.Entry<Long, IndexedLogRange> part = files.parts().floorEntry(gap);
@@ -237,7 +244,7 @@ public final class LogIndexer implements AutoCloseable {
         return gap;
     }
 
-    /** Writes the filter of the entries indexed so far, and starts a new range at the index. */
+    /** Writes the Bloom filter for the entries indexed so far, and starts a new filter at the given log index. */
     private void continueAt(long index) throws IOException {
         if (next > from) {
             close(next - 1);
@@ -292,8 +299,8 @@ public final class LogIndexer implements AutoCloseable {
                 corrupt ? BloomFilter.all() : BloomFilter.of(marks, distinct),
                 moments.encode(from, to));
         if (skippedTo == 0) {
-            // Skipped entries need their commit times when they are indexed later, so drop the times only if nothing
-            // was skipped.
+            // Drop the commit times from memory only if no entries were left unindexed under load. Such entries still
+            // need their times when they are indexed later.
             moments.forget(to);
         }
         begin(to + 1);

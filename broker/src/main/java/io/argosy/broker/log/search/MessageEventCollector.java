@@ -41,18 +41,18 @@ final class MessageEventCollector {
     private static final int EVENTS_MAX = 2000;
 
     /**
-     * An entry's commit time is estimated from a later event that proves the commit. If that event is more than this
-     * long after the entry, the estimate is too imprecise to report.
+     * The longest gap between a log entry's timestamp and its estimated commit time for which the estimate is reported.
+     * The estimate comes from a later event, such as a delivery, so a longer gap makes it too imprecise.
      */
     private static final long PROOF_MILLIS_MAX = 1000;
 
-    /** The events after which a group is finished with a message, unless its offset is reset. */
+    /** The events after which a consumer group is finished with a message, unless the group's offset is reset. */
     private static final Set<EventType> DONE =
             EnumSet.of(EventType.ACKNOWLEDGED, EventType.PASSED_OVER, EventType.DEAD_LETTER);
 
     private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
 
-    /** A consumer group and one queue position of the message. */
+    /** Identifies one consumer group's processing of one copy of the message, which may be in several queues. */
     record GroupPosition(String group, QueuePosition place) {}
 
     private final MessageSearch messages;
@@ -61,14 +61,17 @@ final class MessageEventCollector {
     private final Set<QueuePosition> places = new HashSet<>();
     private final Map<QueuePosition, String> targetGroups = new HashMap<>();
     /**
-     * The log entries in which the message was stored as a delayed or half message, by the ID (ticket) of that pending
-     * message.
+     * The log entries that stored the message as a delayed or uncommitted transactional message, keyed by the ID under
+     * which it waited.
      */
     private final Map<Long, MessageLogOccurrence> waiting = new HashMap<>();
 
     private final Map<GroupPosition, Lease> leases = new HashMap<>();
 
-    /** The index of the last entry in which an operator changed the group's offset. */
+    /**
+     * For each consumer group and copy of the message, the index of the last log entry in which an operator changed the
+     * group's offset.
+     */
     private final Map<GroupPosition, Long> moves = new HashMap<>();
 
     private final ProtoMessageValidator scan = new ProtoMessageValidator();
@@ -106,9 +109,9 @@ final class MessageEventCollector {
     }
 
     /**
-     * Estimates when the event's log entry was committed. It uses the earlier of two times that prove a commit: when
-     * this replica applied the entry, and when the message was delivered. A time long after the entry is ignored,
-     * because it can be minutes too late on a replica that was down.
+     * Estimates when the event's log entry was committed, as the earlier of two times: when this replica applied the
+     * entry, and when the message was delivered. A time long after the entry's timestamp is ignored, because a replica
+     * that was down may have applied the entry minutes late.
      */
     private Event withCommitTime(Event event) {
         LongStream taken = events.stream()
@@ -122,8 +125,8 @@ final class MessageEventCollector {
 
     void collect(String id) {
         long last = messages.applied();
-        // If the client's clock was wrong, the message was stored before the time in its ID, so fall back to the whole
-        // log.
+        // Search from the creation time in the message ID first. If that finds nothing, search the whole log, because
+        // the producer's clock may have been wrong.
         for (SearchPosition from : List.of(SearchPosition.before(messages.earliestIndex(id)), MessageSearch.ORIGIN)) {
             if (message.isEmpty()) {
                 whole = messages.visit(
@@ -150,7 +153,7 @@ final class MessageEventCollector {
 
     /**
      * Returns whether the consumer group receives the copy of the message at this queue position. A copy that was
-     * redriven from a dead-letter queue may be addressed to one other group only.
+     * resent from a dead-letter queue may be addressed to a single group.
      */
     boolean isFor(String group, QueuePosition place) {
         return targetGroups.getOrDefault(place, group).equals(group);
@@ -372,10 +375,13 @@ final class MessageEventCollector {
         }
     }
 
-    /** Records that the group skipped the message, unless the group had already finished with it. */
+    /**
+     * Records that the consumer group skipped the message, unless it had already acknowledged, skipped or dead-lettered
+     * the message.
+     */
     private void passedOver(LogEntry entry, GroupPosition reader) {
-        // In a FIFO queue, a skip is logged as a reset back to the oldest in-flight message followed by a move forward.
-        // Drop the event of that reset, because it is only a step of the skip.
+        // In a FIFO queue, one log entry implements a skip by resetting the offset to the oldest in-flight message and
+        // then moving it forward. Hide that internal reset from the message's history.
         events.removeIf(event -> event.logIndex() == entry.index()
                 && event.what() == EventType.WENT_BACK
                 && reader.equals(readerOf(event)));
@@ -384,7 +390,10 @@ final class MessageEventCollector {
         }
     }
 
-    /** Returns the group's last event for the message up to and including the entry, or empty if there is none. */
+    /**
+     * Returns the consumer group's last event for the message, up to and including the given log entry; empty if there
+     * is none.
+     */
     private Optional<EventType> lastStep(LogEntry entry, GroupPosition reader) {
         return events.stream()
                 .filter(event -> event.logIndex() <= entry.index() && reader.equals(readerOf(event)))

@@ -31,7 +31,7 @@ public record MessageHistory(
         static final long NONE = -1;
     }
 
-    /** The type of an event. */
+    /** The type of an event in a message's history. */
     public enum EventType {
         STORED,
         /** The client sent a duplicate, which was not stored again. */
@@ -43,7 +43,7 @@ public record MessageHistory(
         /** The delayed message was recalled, or the transaction was rolled back. */
         WITHDRAWN,
         TAKEN,
-        /** The consumer extended the invisible duration. */
+        /** The consumer extended its lease, which keeps the message hidden from other consumers. */
         EXTENDED,
         /** The delivery attempt ended without an acknowledgement, and the message can be redelivered later. */
         RETURNED,
@@ -89,7 +89,7 @@ public record MessageHistory(
             return with(untilMillis, last, time);
         }
 
-        /** Returns a copy of this {@code RETURNED} event that is marked as the last attempt. */
+        /** Returns a copy of this failed-delivery event, marked as the message's last delivery attempt. */
         Event asLast() {
             return with(0, true, committedMillis);
         }
@@ -108,7 +108,7 @@ public record MessageHistory(
         /** The previous attempt failed, and the message will be redelivered. */
         COMES_AGAIN,
         DONE,
-        /** None of the group's filters matches the message. */
+        /** None of the consumer group's subscription filters matches the message. */
         UNWANTED,
         PASSED_OVER,
         DEAD_LETTER
@@ -117,8 +117,9 @@ public record MessageHistory(
     /**
      * The current state of the message in one consumer group.
      *
-     * @param filters the group's filters, if none of them matches
-     * @param last whether the last attempt has failed, so that the message is about to move to the dead-letter queue
+     * @param filters the group's subscription filters if none of them matches the message; otherwise empty
+     * @param last whether the last delivery attempt has failed, so that the message is about to move to the dead-letter
+     *     queue
      */
     public record GroupStatus(
             String group,

@@ -70,8 +70,8 @@ public record MessageHistoryExplainer(
     }
 
     /**
-     * Marks the failures of last attempts. The log records them like any other failure, so only later events show that
-     * no redelivery follows.
+     * Marks each failed delivery that was the message's last attempt in its consumer group. The log records it like any
+     * other failure, so it is recognized by what follows: a move to the dead-letter queue, completed or imminent.
      */
     private static List<Event> withLastAttempts(List<Event> events, List<GroupStatus> fates) {
         Set<GroupPosition> givenUp = new HashSet<>();
@@ -140,7 +140,10 @@ public record MessageHistoryExplainer(
         return new GroupStatus(group, position, state, 0, "", 0, filters, false);
     }
 
-    /** Returns whether the offset was acknowledged, skipped or committed by a pull consumer. */
+    /**
+     * Returns whether the consumer group is finished with the message at the offset: it was acknowledged or skipped, or
+     * a pull consumer has committed past it.
+     */
     private static boolean isOver(QueueProgress queue, long offset) {
         return queue.isAcked(offset)
                 || queue.lease(offset).filter(Lease::isSkipped).isPresent()
@@ -148,8 +151,8 @@ public record MessageHistoryExplainer(
     }
 
     /**
-     * Returns the group's filters if none of them matches the message. Returns an empty list if one matches or none is
-     * known.
+     * Returns the consumer group's subscription filters if none of them matches the message. Returns an empty list if a
+     * filter matches or the filters are unknown.
      */
     private List<String> unwantedBy(String group, QueuePosition position, ByteBuffer message) {
         Set<MessageFilter> filters =

@@ -29,8 +29,8 @@ record MessageLogOccurrence(
         ByteBuffer bytes) {
 
     /**
-     * Returns the ID (ticket) of the message while it waits as a delayed or half message. The ID encodes its position
-     * in the log.
+     * Returns the ID under which the message is stored while it is delayed or its transaction is open. The ID encodes
+     * the message's position in the log.
      */
     long ticket() {
         return PendingMessage.ticket(logIndex, ordinal);

@@ -23,12 +23,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Searches this replica's messages by ID, key or topic. Searches block on disk I/O. Each page has a time and byte
- * budget, and contains a token for the next page.
+ * Searches this replica's messages by ID, key or topic. Searches block on disk I/O. Results are paged, and each page is
+ * limited in search time and in bytes read.
  */
 public final class MessageSearch {
 
-    /** The maximum number of log bytes that one page reads. */
+    /** The maximum number of log bytes that a search reads for one page of results. */
     private static final long BYTES_MAX = 256L << 20;
 
     private static final Duration TIME_MAX = Duration.ofSeconds(2);
@@ -36,7 +36,10 @@ public final class MessageSearch {
     /** The position before the first message ever stored. */
     static final SearchPosition ORIGIN = SearchPosition.before(0);
 
-    /** The divisor of the caller's remaining time that gives the time reserved for sending the response: one fifth. */
+    /**
+     * A search stops with one fifth of the caller's time left, to have time to send the response. This is the
+     * denominator of that fraction.
+     */
     private static final int ANSWER_PARTS = 5;
 
     private static final Duration LIFE_TIME_DEFAULT = Duration.ofSeconds(8);
@@ -120,8 +123,8 @@ public final class MessageSearch {
     }
 
     /**
-     * Searches by ID, starting at the creation time in the ID. If nothing is found, searches earlier entries, because
-     * the client's clock may be wrong.
+     * Searches for a message ID, starting at the creation time that the ID encodes. If nothing is found, searches
+     * earlier log entries, because the producer's clock may be wrong.
      */
     private Page ofId(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
         IndexedLogScanner search = search();
@@ -140,11 +143,11 @@ public final class MessageSearch {
     }
 
     /**
-     * Visits the matching messages between two positions, in either direction. This includes pending messages whose log
-     * entries were trimmed.
+     * Visits the matching messages between two log positions, in either direction. This includes delayed and
+     * uncommitted transactional messages that only the state store still has.
      *
      * @param visitor returns false to stop the search
-     * @return the position at which to resume if the budget ran out
+     * @return the position at which to resume if the search reached its time or byte limit
      */
     Optional<SearchPosition> visit(
             IndexedLogScanner search,
@@ -222,8 +225,8 @@ public final class MessageSearch {
     }
 
     /**
-     * Returns the message's current state, or empty if this occurrence was a duplicate, is no longer pending, or was
-     * deleted.
+     * Converts a message found in the log to a search result. Returns empty if that copy no longer exists: it was
+     * dropped as a duplicate, was deleted, or was a delayed or transactional message that has stopped waiting.
      */
     private Optional<MessageSearchHit> present(MessageLogOccurrence occurrence) {
         if (occurrence.until().isPresent()) {
@@ -255,12 +258,15 @@ public final class MessageSearch {
 
     // The following methods are also used to build message histories.
 
-    /** Creates a search with the time and byte budget of one page. */
+    /** Creates a log scanner with the limits on time and bytes read that apply to one page of results. */
     private IndexedLogScanner search() {
         return search(TIME_MAX.toNanos(), BYTES_MAX);
     }
 
-    /** Creates a search that may use most of the caller's deadline, because a message history cannot be paged. */
+    /**
+     * Creates a log scanner that may run until shortly before the caller's deadline. It is used for a message's
+     * history, which cannot be paged.
+     */
     IndexedLogScanner deadlineSearch() {
         Deadline deadline = Context.current().getDeadline();
         long nanos = deadline == null ? LIFE_TIME_DEFAULT.toNanos() : deadline.timeRemaining(TimeUnit.NANOSECONDS);

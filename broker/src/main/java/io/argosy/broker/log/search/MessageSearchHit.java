@@ -8,8 +8,8 @@ import java.util.OptionalLong;
  *
  * @param bytes the serialized {@code apache.rocketmq.v2.Message}
  * @param storedMillis the time when the message was stored
- * @param offset the queue offset; empty while the message is pending
- * @param dueMillis the delivery time of a delayed message; empty for an enqueued message or a half message
+ * @param offset the queue offset; empty while the message is delayed or its transaction is open
+ * @param dueMillis the delivery time of a message that is still delayed; otherwise empty
  */
 public record MessageSearchHit(
         ByteBuffer bytes, int topicId, int queueId, long storedMillis, OptionalLong offset, OptionalLong dueMillis) {}

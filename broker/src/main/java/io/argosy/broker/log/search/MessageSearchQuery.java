@@ -30,7 +30,7 @@ public record MessageSearchQuery(
         topicIds = Set.copyOf(topicIds);
     }
 
-    /** Returns the only topic of a query that has neither ID nor key. */
+    /** Returns the topic of a query that lists all messages of one topic instead of searching by message ID or key. */
     int topicId() {
         return topicIds.iterator().next();
     }

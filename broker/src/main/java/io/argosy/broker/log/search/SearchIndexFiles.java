@@ -38,7 +38,7 @@ final class SearchIndexFiles implements AutoCloseable {
     private static final int HEAD_BYTES = 60;
     private static final int HEAD_CRC_AT = 56;
 
-    /** The maximum number of filters in one file, which is the unit of deletion. */
+    /** The maximum number of Bloom filters in one index file. Disk space is freed only by deleting whole files. */
     private static final int PARTS_OF_FILE_MAX = 256;
 
     private static final String SUFFIX = ".filters";
@@ -113,7 +113,10 @@ final class SearchIndexFiles implements AutoCloseable {
         }
     }
 
-    /** Reads a record header. Returns empty at the end of the file or if the header is invalid. */
+    /**
+     * Reads the header that precedes a Bloom filter in an index file. Returns empty at the end of the file or if the
+     * header is invalid.
+     */
     private static Optional<IndexedLogRange> head(OpenFile file, long number, long at) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
         if (!readFully(file.channel, head, at)
@@ -142,17 +145,20 @@ final class SearchIndexFiles implements AutoCloseable {
         parts.put(part.from(), part);
     }
 
-    /** Returns a counter that changes whenever ranges are removed. */
+    /** Returns a counter that changes whenever Bloom filters are removed from the index. */
     long removals() {
         return removals;
     }
 
-    /** Returns the indexed ranges, by their first log index. */
+    /** Returns the log ranges that have a Bloom filter, keyed by their first log index. */
     NavigableMap<Long, IndexedLogRange> parts() {
         return parts;
     }
 
-    /** Appends a range's filter and commit times to the newest file. The location in {@code part} is ignored. */
+    /**
+     * Appends a log range's Bloom filter and the commit times of its entries to the newest index file. The file
+     * location in {@code part} is ignored.
+     */
     synchronized void add(IndexedLogRange part, ByteBuffer filter, ByteBuffer moments) throws IOException {
         OpenFile file = files.get(newest);
         if (fresh || file == null || file.parts >= PARTS_OF_FILE_MAX) {
@@ -189,7 +195,10 @@ final class SearchIndexFiles implements AutoCloseable {
                         part.from(), part.to(), part.firstMillis(), part.lastMillis(), part.logBytes(), location));
     }
 
-    /** Reads a range's filter and commit times. If they are corrupt, removes the range and returns empty. */
+    /**
+     * Reads a log range's Bloom filter and the commit times of its entries. If they are corrupt, removes the range from
+     * the index and returns empty.
+     */
     synchronized Optional<FilterData> data(IndexedLogRange part) {
         IndexedLogRange.FilterLocation location = part.place();
         ByteBuffer data = ByteBuffer.allocate(location.filterBytes() + location.momentsBytes());
@@ -223,7 +232,7 @@ final class SearchIndexFiles implements AutoCloseable {
         }
     }
 
-    /** Deletes the filters of the ranges that end before the log's new first index. */
+    /** Deletes the Bloom filters of the log ranges that end before the log's new first index. */
     synchronized void trim(long firstIndex) throws IOException {
         parts.headMap(firstIndex, false).values().removeIf(part -> part.to() < firstIndex);
         removals++;

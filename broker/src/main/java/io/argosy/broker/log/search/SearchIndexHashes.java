@@ -28,12 +28,15 @@ import java.util.function.LongConsumer;
  */
 final class SearchIndexHashes {
 
-    /** The number of low offset bits that are ignored, so that 256 consecutive offsets share one hash. */
+    /**
+     * The number of low bits that are dropped from a queue offset before it is hashed, so that 256 consecutive offsets
+     * share one hash.
+     */
     private static final int BLOCK_BITS = 8;
 
     /**
-     * The maximum number of offset blocks (256 offsets each) that are indexed for one change of a consumer group's
-     * progress. A larger change is indexed under a single hash for the whole queue.
+     * The maximum number of hashes, one per 256 offsets, under which one change of a consumer group's progress is
+     * indexed. A larger change is indexed under a single hash for the whole queue.
      */
     private static final int BLOCKS_MAX = 64;
 
@@ -48,7 +51,8 @@ final class SearchIndexHashes {
     private SearchIndexHashes() {}
 
     /**
-     * Returns the hashes under which the message may be indexed: as a single message, or as part of a compact batch.
+     * Returns the hashes under which the message with this ID may be indexed: its own if it was sent alone, or that of
+     * its batch.
      */
     static Set<Long> ofId(String messageId) {
         long alone = BytesHash.hash(messageId, ID);
@@ -74,7 +78,7 @@ final class SearchIndexHashes {
         return BytesHash.hash(key, KEY);
     }
 
-    /** Returns the per-topic hash of a key, as used by the first index format. */
+    /** Returns the hash of a message key as computed by the old index format, which included the topic. */
     static long ofKeyInTopic(int topicId, String key) {
         return BytesHash.hash(key, KEY ^ topicId);
     }
@@ -97,7 +101,7 @@ final class SearchIndexHashes {
         return BytesHash.mix(QUEUE ^ ((long) topicId << 32 | queueId));
     }
 
-    /** Passes all hashes of the entry to {@code marks}, possibly with duplicates. */
+    /** Passes all hashes under which the log entry is indexed to {@code marks}, possibly with duplicates. */
     static void of(LogEntry entry, LongConsumer marks) {
         if (entry.type() != EntryType.COMMAND) {
             return;

@@ -19,10 +19,10 @@ interface SearchMatcher {
     /** Returns whether the serialized message, which belongs to the given topic, matches. */
     boolean matches(ByteBuffer bytes, int position, int length, int topicId);
 
-    /** Passes the ordinals of the batch's matching messages to {@code ordinals}, in order. */
+    /** Passes the position within the batch of each matching message to {@code ordinals}, in ascending order. */
     void findIn(CompactBatch batch, IntConsumer ordinals);
 
-    /** Returns a matcher for a message ID. Each entry has at most one match. */
+    /** Returns a matcher for a message ID. It matches at most one message per log entry. */
     static SearchMatcher id(String id) {
         byte[] text = id.getBytes(StandardCharsets.UTF_8);
         Set<Long> marks = SearchIndexHashes.ofId(id);

@@ -8,7 +8,7 @@ import java.util.Optional;
 /** Collects search results until a page is full. */
 final class SearchPageBuilder {
 
-    /** The size limit of a page. The last message may exceed it. */
+    /** The limit on the total size of the messages in one page of search results. The last message may exceed it. */
     static final long BYTES_MAX = 8 << 20;
 
     private final MessageSearchQuery query;

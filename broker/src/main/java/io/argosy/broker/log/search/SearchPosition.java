@@ -3,8 +3,8 @@ package io.argosy.broker.log.search;
 import java.util.Optional;
 
 /**
- * A search position: a message in the log, or the boundary before or after an entry. Its text form is
- * {@code logIndex:ordinal}, such as {@code 123:4}.
+ * A position in a search of the log: a message, or the boundary before or after a log entry. Its text form is the log
+ * index and the message's position within that entry, such as {@code 123:4}.
  */
 record SearchPosition(long logIndex, int ordinal) implements Comparable<SearchPosition> {
 

@@ -27,7 +27,7 @@ final class SequentialLogReader {
         return bytes;
     }
 
-    /** Returns the number of bytes read from disk instead of the tail cache. */
+    /** Returns the number of bytes that were read from disk because Raft no longer had the entries in memory. */
     long diskBytes() {
         return diskBytes;
     }

@@ -17,17 +17,15 @@ import java.util.concurrent.CompletionException;
 import java.util.function.LongPredicate;
 
 /**
- * Pages through all messages of a topic in log order or in reverse. It merges the topic's queues and reads no other
- * entries.
+ * Pages through all messages of a topic, in log order or in reverse. It merges the indexes of the topic's queues, so it
+ * reads only log entries of that topic.
  */
 record TopicMessagePager(QueueIndex queues, QueueReader reader) {
 
     /** The number of consecutive messages of a queue that are read in one step when the query has a filter. */
     private static final int FILTERED_AT_ONCE = 1024;
 
-    /**
-     * The next messages to read from one queue. They form a run: they are consecutive in both the queue and the log.
-     */
+    /** The next messages to read from one queue, which are consecutive in both the queue and the log. */
     private record QueueHead(int queueId, ConsecutiveMessageRange run) {
         SearchPosition first() {
             return new SearchPosition(run.logIndex(), run.firstOrdinal());
@@ -37,8 +35,8 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     /**
      * Returns one page of the topic's messages.
      *
-     * @param end the position after which messages are excluded
-     * @param over tests, given the bytes read so far, whether the budget is exhausted
+     * @param end the log position after which messages are excluded
+     * @param over tests, given the bytes read so far, whether the search has reached its time or byte limit
      */
     MessageSearch.Page page(
             MessageSearchQuery query,
@@ -73,8 +71,8 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     }
 
     /**
-     * Returns the queue offset at which to continue after reading a run of consecutive messages. Skips the whole run if
-     * none of its messages was readable.
+     * Returns the queue offset at which to continue after reading a range of consecutive messages. Skips the whole
+     * range if none of its messages was readable.
      */
     private static long following(ConsecutiveMessageRange run, List<StoredMessage> read, boolean newestFirst) {
         if (read.isEmpty()) {
@@ -100,7 +98,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                 first.logIndex(), newestFirst ? first.ordinal() + head.run.count() : first.ordinal() - 1);
     }
 
-    /** Shortens a long run of consecutive messages to the number that the result page may need. */
+    /** Shortens a range of consecutive messages to as many as one page of results may need. */
     private static ConsecutiveMessageRange few(ConsecutiveMessageRange run, MessageSearchQuery query) {
         int most = query.filter().isAll() ? Math.max(1, query.limit()) : FILTERED_AT_ONCE;
         if (run.count() <= most) {
@@ -112,7 +110,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
     }
 
     /**
-     * Reads a run of consecutive messages, in the order of the results. Omits messages that were just deleted or are
+     * Reads a range of consecutive messages, newest first if requested. Omits messages that were just deleted or are
      * corrupt on this replica.
      */
     private List<StoredMessage> read(ConsecutiveMessageRange run, boolean newestFirst) {

@@ -13,18 +13,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Searches the delayed and half messages whose log entries were already deleted, so that only the state store has them.
- * Their search positions are still their original log positions.
+ * Searches the delayed and uncommitted transactional messages whose log entries were already deleted, so that only the
+ * state store has them. Results are still ordered by the messages' original log positions.
  */
 record TrimmedPendingSearch(PendingMessageTable waiting) {
 
     private static final int ORDINAL_BITS = 16;
 
     /**
-     * Visits the matching messages between two positions, in either direction.
+     * Visits the matching messages between two log positions, in either direction.
      *
      * @param visitor returns false to stop the search
-     * @return the position at which to resume if the budget ran out
+     * @return the position at which to resume if the search reached its time or byte limit
      */
     Optional<SearchPosition> messages(
             SearchMatcher matcher,
@@ -51,12 +51,15 @@ record TrimmedPendingSearch(PendingMessageTable waiting) {
         return isLeft[0] ? Optional.of(position(last[0])) : Optional.empty();
     }
 
-    /** Returns the lowest pending message ID (ticket) after the log position. These IDs are ordered by log position. */
+    /**
+     * Returns the lowest ID that a delayed or transactional message stored after the log position can have. These IDs
+     * are ordered by log position.
+     */
     private static long ticketAfter(SearchPosition position) {
         return PendingMessage.ticket(position.logIndex(), 0) + Math.min(position.ordinal() + 1, 1 << ORDINAL_BITS);
     }
 
-    /** Returns the lowest pending message ID (ticket) at or after the log position. */
+    /** Returns the lowest ID that a delayed or transactional message stored at or after the log position can have. */
     private static long ticketFrom(SearchPosition position) {
         return PendingMessage.ticket(position.logIndex(), 0) + Math.max(position.ordinal(), 0);
     }

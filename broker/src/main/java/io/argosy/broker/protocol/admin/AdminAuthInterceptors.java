@@ -36,8 +36,8 @@ final class AdminAuthInterceptors {
             Metadata.Key.of("argosy-passed-on-by-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     /**
-     * An internal trailer that carries the denied resource to the audit interceptor, which removes it from the
-     * response.
+     * An internal gRPC trailer that names the resource to which access was denied. The interceptor that writes the
+     * audit event reads it and removes it from the response.
      */
     private static final Metadata.Key<byte[]> REFUSED_AT =
             Metadata.Key.of("argosy-refused-at-bin", Metadata.BINARY_BYTE_MARSHALLER);
@@ -142,7 +142,8 @@ final class AdminAuthInterceptors {
         }
 
         private AuthenticationResult identify(AccessTable table, ClientHeaders told, String host) {
-            // A correct secret is always accepted. Otherwise anyone could lock a user out with failed logins.
+            // Verify the secret before counting failed logins, so that a correct secret is always accepted. Otherwise
+            // anyone could lock a user out by failing to log in.
             AuthenticationResult identity = table.identifyOperator(told);
             String user = AccessTable.accessKey(told.authorization());
             if (identity.isKnown()) {

@@ -57,7 +57,7 @@ final class AdminCall<A> {
         AdminResponses.respond(answers, answer);
     }
 
-    /** Responds with only a status. */
+    /** Sends a response that contains only the given status. */
     void end(AdminStatus status) {
         respond(AdminResponses.of(method, status));
     }
@@ -66,13 +66,15 @@ final class AdminCall<A> {
         end(AdminResponses.noLeader(dependencies.groupName()));
     }
 
-    /** Rejects the request as an invalid argument if there is a problem, and returns whether it did. */
+    /** Rejects the request with an invalid-argument error if {@code problem} is present, and returns whether it did. */
     boolean isInvalid(Optional<String> problem) {
         problem.map(AdminResponses::invalid).ifPresent(this::end);
         return problem.isPresent();
     }
 
-    /** Rejects the request as a failed precondition if there is a problem, and returns whether it did. */
+    /**
+     * Rejects the request with a failed-precondition error if {@code problem} is present, and returns whether it did.
+     */
     boolean failsPrecondition(Optional<String> problem) {
         problem.map(AdminResponses::failedPrecondition).ifPresent(this::end);
         return problem.isPresent();
@@ -94,9 +96,10 @@ final class AdminCall<A> {
 
     /**
      * Returns the timestamp to store with a settings change, or 0 if the broker group's feature level cannot store one.
+     * Of two conflicting changes, the newer timestamp wins.
      *
      * @param said the timestamp that the caller sent. If it is more than a day in the future, the current time is used
-     *     instead, because the newest timestamp wins and later changes would be lost
+     *     instead, so that it cannot override later changes
      */
     long changeTime(long said, long nowMillis) {
         if (!dependencies.state().features().isOn(Feature.SPREAD)) {

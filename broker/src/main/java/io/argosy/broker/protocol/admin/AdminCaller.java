@@ -24,7 +24,10 @@ import java.util.Optional;
 record AdminCaller(
         String user, String principal, String address, boolean isPrivate, boolean isForwarded, AccessTable rights) {
 
-    /** The maximum length of a permission in an error message. The longest valid resource name fits. */
+    /**
+     * The length at which a permission's text is truncated in an error message. It is enough for the longest valid
+     * resource name.
+     */
     private static final int RIGHT_CHARS_MAX = 200;
 
     private static final Context.Key<AdminCaller> CURRENT = Context.key("argosy-operator");
@@ -60,7 +63,8 @@ record AdminCaller(
 
     /** Returns the permission that the caller lacks for the action, or empty if the action is allowed. */
     Optional<AccessPermission> lacks(Action action, Resource resource, String name) {
-        // Redrive progress is stored in an internal consumer group, which shares the permissions of the original group.
+        // The progress of resending dead-letter messages is stored in an internal consumer group. Check the permissions
+        // of the original group instead.
         String owner = resource == Resource.GROUP && name.startsWith(ResourceNames.REDRIVE_PREFIX)
                 ? name.substring(ResourceNames.REDRIVE_PREFIX.length())
                 : name;

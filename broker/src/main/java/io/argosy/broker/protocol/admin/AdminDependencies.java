@@ -41,7 +41,10 @@ public record AdminDependencies(
         ClusterSecret cluster,
         ProcessControls controls) {
 
-    /** The prefix of the client address in the comma-separated list {@link io.argosy.raft.RaftMember#services()}. */
+    /**
+     * The prefix that marks a replica's address for clients in its comma-separated list of addresses,
+     * {@link io.argosy.raft.RaftMember#services()}.
+     */
     public static final String SERVICE_CLIENT = "client=";
 
     public static final String SERVICE_ADMIN = "admin=";

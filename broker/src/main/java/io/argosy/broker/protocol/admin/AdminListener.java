@@ -32,7 +32,10 @@ public final class AdminListener implements AutoCloseable {
     static final int REQUEST_BYTES_MAX = 1 << 20;
     private static final Duration GRACE = Duration.ofSeconds(1);
 
-    /** Enough threads that a few slow list requests do not block status requests. */
+    /**
+     * The number of threads that handle admin requests. There are several, so that a few slow list requests do not
+     * block status requests.
+     */
     private static final int THREADS = 4;
 
     private static final int WAITING_MAX = 64;
@@ -75,7 +78,8 @@ public final class AdminListener implements AutoCloseable {
                 service,
                 new AuditInterceptor(changes, calls, words, threads),
                 new AdminAuthInterceptors.ClusterSecretInterceptor(rights)));
-        // Users get a separate thread pool, so that their requests cannot starve the admin port.
+        // Admin requests that users send to the client port get their own thread pool, so that they cannot starve
+        // requests on the admin port.
         userThreads = new BlockingRpcExecutor("operators", THREADS, WAITING_MAX);
         forUsers = ServerInterceptors.intercept(
                 service,

@@ -18,7 +18,9 @@ import java.util.function.Function;
  */
 record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerInterceptor {
 
-    /** The maximum size of a user's request, the same as on the admin port. */
+    /**
+     * The maximum size of an admin request that a user sends to the client port. It equals the limit on the admin port.
+     */
     private static final int REQUEST_BYTES_MAX = AdminListener.REQUEST_BYTES_MAX;
 
     private enum CallerKind {
@@ -44,7 +46,7 @@ record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerIntercep
             return new RequiredAccess<>(CallerKind.SUPERUSER, request -> List.of());
         }
 
-        /** Requires the cluster secret, which excludes even superusers. */
+        /** Returns a requirement that only holders of the cluster secret meet; even superusers are rejected. */
         static <Q> RequiredAccess<Q> clusterSecret() {
             return new RequiredAccess<>(CallerKind.WITH_CLUSTER_SECRET, request -> List.of());
         }

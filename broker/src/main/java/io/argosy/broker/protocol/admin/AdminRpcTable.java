@@ -157,7 +157,8 @@ final class AdminRpcTable {
         unaudited(AdminGrpc.getListGroupsMethod(), RequiredAccess.nothing(), groups::listGroups);
         row(
                 AdminGrpc.getSeekGroupMethod(),
-                // The response reveals the topic's start and end offsets.
+                // Also requires the permission to describe the topic, because the response reveals the topic's start
+                // and end offsets.
                 RequiredAccess.rights(request -> List.of(
                         group(request.getDryRun() ? Action.DESCRIBE : Action.MANAGE, request.getGroup()),
                         topic(Action.DESCRIBE, request.getTopic()))),
@@ -171,7 +172,8 @@ final class AdminRpcTable {
         MessageSearchCommands messages = new MessageSearchCommands(parts.topics(), parts.messages(), changes.noticed());
         unaudited(
                 AdminGrpc.getFindMessagesMethod(),
-                // A search condition also reveals message content, so it needs the subscribe permission.
+                // Searching by key, tag or SQL also requires the subscribe permission, because a match reveals message
+                // content.
                 RequiredAccess.rights(
                         request -> !request.getMessageId().isEmpty() || MessageSearchCommands.isInAllTopics(request)
                                 ? List.of()
@@ -426,9 +428,11 @@ final class AdminRpcTable {
 
     /**
      * Returns the permissions needed to act on a delayed message or a transaction, given its recall handle or
-     * transaction ID. A handle that is invalid or belongs to another broker group needs none, because the handler
-     * rejects it. If this replica does not know the topic, the permission to manage the cluster is required, because
-     * the leader may know the topic and does not check permissions again.
+     * transaction ID. A handle that is invalid or belongs to another broker group needs no permission, because the
+     * request is rejected anyway.
+     *
+     * <p>If this replica does not know the handle's topic, the caller needs the permission to manage the cluster. The
+     * leader may know the topic, and it does not check permissions again.
      */
     private List<AccessPermission> ofHandle(String handle) {
         return RecallHandle.decode(handle)

@@ -6,9 +6,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets retries of a failed change, and the steps of a multi-step change, reuse one audit event. Otherwise a command
- * that retries until it succeeds would evict all other events. Any other change by the same caller ends the reuse, so
- * the audit log still shows all changes in order.
+ * Lets retries of a failed admin change, and the steps of a multi-step change, reuse one audit event. Otherwise a
+ * command that retries until it succeeds would push all other events out of the bounded audit log. Any other change by
+ * the same caller ends the reuse, so the audit log still shows all changes in order.
  */
 final class AuditEventDeduplicator {
 
@@ -17,10 +17,13 @@ final class AuditEventDeduplicator {
 
     private record ReusableEvent(String change, long number, long nanos) {}
 
-    /** The latest reusable event of each caller. */
+    /** For each caller, the latest audit event that a repetition of the same admin change may reuse. */
     private final Map<String, ReusableEvent> noted = new LinkedHashMap<>();
 
-    /** Starts a change, and returns the number of an audit event that it can reuse, if there is one. */
+    /**
+     * Called when an admin change starts. If the caller is repeating its previous change, returns the number of the
+     * audit event to reuse.
+     */
     synchronized OptionalLong begin(String caller, String change, long nowNanos) {
         ReusableEvent latest = noted.remove(caller);
         return latest != null && latest.change.equals(change) && nowNanos - latest.nanos <= KEPT_NANOS

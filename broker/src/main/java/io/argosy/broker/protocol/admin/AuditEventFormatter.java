@@ -115,7 +115,7 @@ final class AuditEventFormatter {
                 : NoteKind.NOTE_KIND_CHANGE;
     }
 
-    /** Describes the request, or returns empty if the request is read-only. */
+    /** Describes an admin request for the audit log, or returns empty if the request is read-only. */
     <Q> Optional<AuditText> of(AuditRule<Q> note, Q asked) {
         if (note.readOnly.test(asked)) {
             return Optional.empty();
@@ -146,7 +146,10 @@ final class AuditEventFormatter {
                 .orElse("");
     }
 
-    /** Lists the fields that are set, except for bytes fields, which may contain secrets. */
+    /**
+     * Formats the request fields that are set as text for the audit log. Omits byte-string fields, which may contain
+     * secrets.
+     */
     private static String details(Message message, Set<String> without) {
         return message.getAllFields().entrySet().stream()
                 .filter(field -> field.getKey().getJavaType() != BYTE_STRING

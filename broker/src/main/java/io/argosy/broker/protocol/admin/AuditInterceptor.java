@@ -39,7 +39,7 @@ final class AuditInterceptor implements ServerInterceptor {
     /**
      * Creates the interceptor.
      *
-     * @param threads runs both the commands and the work of describing them for the audit log
+     * @param threads an interceptor that moves a call to the admin thread pool, where both auditing and execution run
      */
     AuditInterceptor(AuditRecorder changes, AdminRpcTable calls, AuditEventFormatter words, ServerInterceptor threads) {
         this.changes = changes;
@@ -57,7 +57,8 @@ final class AuditInterceptor implements ServerInterceptor {
                 || !changes.isEnabled()) {
             return threads.interceptCall(call, headers, next);
         }
-        // Switch to the command threads twice: to record the audit event, and then to execute the command.
+        // The call is dispatched to the admin thread pool twice: first to record the audit event, and then to execute
+        // the command.
         return threads.interceptCall(call, headers, (taken, same) -> noted(operator, taken, same, next));
     }
 
@@ -120,17 +121,20 @@ final class AuditInterceptor implements ServerInterceptor {
                 .build();
     }
 
-    /** Returns the error in the RPC's own response message, so that the caller can retry where appropriate. */
+    /**
+     * Rejects an admin request whose audit event could not be recorded. The error is sent in the RPC's normal response
+     * message, so that the caller can retry where appropriate.
+     */
     private static <A> void reject(ServerCall<?, A> call, NoteChangeResponse why) {
         call.sendHeaders(new Metadata());
         call.sendMessage(AdminResponses.of(call.getMethodDescriptor(), why.getStatus()));
         call.close(Status.OK, new Metadata());
     }
 
-    /** A change that is being executed and has an audit event. */
+    /** An admin change that is being executed and whose audit event is already recorded. */
     private record AuditedChange(String caller, AuditText what) {}
 
-    /** Records the response status as the outcome of the audit event. */
+    /** A server call wrapper that adds the status of the response to the request's audit event, as its outcome. */
     private final class OutcomeRecordingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         private volatile Optional<AuditedChange> running = Optional.empty();
         private volatile long number;

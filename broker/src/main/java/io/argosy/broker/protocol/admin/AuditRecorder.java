@@ -44,8 +44,8 @@ final class AuditRecorder {
     private static final int KEPT_OF_A_USER = 1_000;
 
     /**
-     * The number of audit events retained in each category that does not belong to a user. Changes to users and
-     * permissions are one such category. Callers that are not users have one category per event kind.
+     * The number of audit events retained per category, for the categories that are not limited per user. These are the
+     * changes to users and permissions, and each kind of event caused by callers that are not users.
      */
     private static final int KEPT = 10_000;
 
@@ -85,16 +85,16 @@ final class AuditRecorder {
     }
 
     /**
-     * Returns whether the audit log also records failed logins, denied requests and message reads. This requires the
-     * feature that gives each kind of event its own retention limit, because these events would otherwise evict the
-     * recorded changes.
+     * Returns whether the audit log also records failed logins, denied requests and message reads. That requires a
+     * feature level at which each kind of event has its own retention limit, because such events would otherwise push
+     * out the records of admin changes.
      */
     boolean recordsAllKinds() {
         return dependencies.state().features().isOn(Feature.AUDIT_ROOMS);
     }
 
     /**
-     * Records a change before it is executed.
+     * Records an admin change in the audit log before the change is executed.
      *
      * @return the event number, or the reason why the event was not recorded; never completes exceptionally
      */
@@ -107,7 +107,10 @@ final class AuditRecorder {
         });
     }
 
-    /** Records the outcome of the change with the given event number. The result is as in {@link #note(ChangeNote)}. */
+    /**
+     * Adds the outcome of an admin change to the audit event with the given number. The response says whether it was
+     * recorded; the future never completes exceptionally.
+     */
     CompletableFuture<NoteChangeResponse> recordOutcome(long about, ChangeOutcome outcome) {
         if (outcome.getCode() != AdminCode.ADMIN_CODE_OK) {
             log.info("change={} was not applied code={} why={}", about, outcome.getCode(), outcome.getMessage());
@@ -190,8 +193,8 @@ final class AuditRecorder {
     }
 
     /**
-     * Parses an audit event. An unparsable event comes from a newer version and is retained like an event without a
-     * user.
+     * Parses an audit event to determine its kind and user. An event that cannot be parsed comes from a newer version,
+     * and is treated as having no user.
      */
     private static ChangeNote read(ByteBuffer content) {
         try {

@@ -75,7 +75,8 @@ final class BrokerGroupDrainHandler {
     }
 
     private void remove(AdminCall<ChangeStageResponse> call) {
-        // Read the index first, so that the state checked below is at least as new.
+        // Read the applied index before checking that the broker group is empty, so that the check covers at least all
+        // entries up to that index.
         long emptyAtIndex = appliedIndex;
         if (left().getLeftCount() > 0) {
             call.end(rejection("is not drained yet: run 'argosy broker-group list' to see what remains"));

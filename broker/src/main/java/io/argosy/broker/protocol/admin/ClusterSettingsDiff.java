@@ -31,10 +31,9 @@ final class ClusterSettingsDiff {
     private ClusterSettingsDiff() {}
 
     /**
-     * Returns the differences as comma-separated text.
+     * Returns the differences between two versions of the cluster settings, as comma-separated text.
      *
-     * @param before this replica's copy of the settings. If the copy is outdated, the leader that owns the settings
-     *     rejects the change
+     * @param before this replica's copy of the settings. It may be outdated, but then the change is rejected anyway
      */
     static String text(Optional<ReplaceClusterSettings> before, SettingsTable after) {
         try {

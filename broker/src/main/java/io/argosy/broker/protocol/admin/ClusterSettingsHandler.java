@@ -28,8 +28,8 @@ import java.util.Optional;
 record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
 
     /**
-     * The maximum number of missing permissions that one response lists. If there are more, the operator grants the
-     * listed ones and asks again.
+     * The maximum number of entries in one response that lists the permissions that clients were found to lack. If
+     * there are more, the operator grants the listed ones and asks again.
      */
     private static final int MISSING_MAX = 1000;
 
@@ -127,8 +127,8 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
         try {
             return Optional.of(ClusterSettings.parseFrom(settings.content()));
         } catch (InvalidProtocolBufferException e) {
-            // The settings were written by a newer version and cannot be parsed. Users were authenticated against the
-            // previous settings.
+            // The settings were written by a newer version and cannot be parsed. Callers are still authenticated
+            // against the last settings that could be parsed.
             return Optional.empty();
         }
     }

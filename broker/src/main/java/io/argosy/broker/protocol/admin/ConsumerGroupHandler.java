@@ -58,13 +58,14 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         AdminCaller operator = AdminCaller.current();
         Map<String, GroupSubscriptions> readings = parts.leading().clients().subscriptionsByGroup();
         SortedSet<String> all = new TreeSet<>(parts.state().progress().groups());
-        // A group has no stored state yet if all of its consumers' filters were rejected.
+        // Also list the groups with an invalid filter. Such a group has no stored state yet if all of its consumers'
+        // filters were rejected.
         readings.forEach((name, reading) -> {
             if (reading.hasInvalidFilter()) {
                 all.add(name);
             }
         });
-        // Broadcasting consumers have no stored state either.
+        // Also list the groups of remoting consumers, because a group of broadcasting consumers has no stored state.
         all.addAll(parts.leading().remotingGroups().names());
         List<String> after = all.stream()
                 .filter(name -> name.compareTo(request.getAfter()) > 0)
@@ -104,7 +105,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
             describeSettled(request, call);
         } else {
             // The group may exist without being stored yet, because a consumer gets its first messages shortly before
-            // its group is written to the log. Wait for pending writes first.
+            // its group is written to the log. Wait until the writes in flight are applied.
             parts.consuming().whenApplied(Context.current().wrap(() -> describeSettled(request, call)));
         }
     }
@@ -258,13 +259,16 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         return !clients.isEmpty() || rejectAfterFailover(parts, name, call);
     }
 
-    /** Rejects the request and returns true if the group may have consumers that this new leader does not know yet. */
+    /**
+     * Rejects the request and returns true if the leader changed so recently that it may not know all consumers of the
+     * group yet.
+     */
     private static boolean rejectAfterFailover(AdminDependencies parts, String name, AdminCall<?> call) {
         return call.failsPrecondition(parts.leading().offsetConsumers().failoverProblem(name));
     }
 
     void forgetTopic(ForgetTopicRequest request, AdminCall<ForgetTopicResponse> call) {
-        // The group may have just started consuming, so wait for its pending writes.
+        // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
         parts.consuming().whenApplied(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
     }
 
@@ -313,8 +317,8 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the group's filters for the topic, for display. If no live consumer has reported one, returns the filters
-     * of the group's remoting consumers, which a new leader learns earlier.
+     * Returns the consumer group's filters for the topic, for display. If the client registry has none, falls back to
+     * the filters that the group's remoting consumers sent when they joined, which a new leader learns sooner.
      */
     private Stream<GroupFilter> shownFilters(String group, String topic) {
         Set<MessageFilter> all = filters(group, topic);
@@ -335,7 +339,8 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     private List<GroupFilter> filters(GroupView group) {
-        // Broadcasting consumers have no stored offsets.
+        // Include the subscribed topics as well as those with stored offsets, because broadcasting consumers store no
+        // offsets.
         Stream<Integer> subscribed = parts.leading().remotingGroups().topics(group.name()).stream()
                 .flatMap(name -> parts.topics().topic(name).stream())
                 .map(TopicView::topicId);
@@ -347,7 +352,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
                 .toList();
     }
 
-    /** Returns the number of in-flight messages for the clients that have the most. */
+    /** Returns the clients that hold the most unacknowledged messages, each with its number of such messages. */
     private static Map<String, Long> largestHolders(GroupView group) {
         return group.inFlightByClient().entrySet().stream()
                 .filter(holder -> !holder.getKey().isEmpty())

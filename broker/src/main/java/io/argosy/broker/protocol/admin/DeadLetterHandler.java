@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the admin requests that list and redrive dead-letter messages, or move a message to the dead-letter queue
- * manually.
+ * Handles the admin requests that list dead-letter messages, redrive them (resend them to their original topic), or
+ * move a message to the dead-letter queue manually.
  */
 record DeadLetterHandler(AdminDependencies parts) {
 
@@ -104,7 +104,10 @@ record DeadLetterHandler(AdminDependencies parts) {
         call.onLeader(() -> redriveHere(request, filter.get(), options, call));
     }
 
-    /** A redrive appends to the original topic, so it needs the permission to publish there. */
+    /**
+     * Returns a check that the caller may publish to a dead-letter message's original topic, because redriving the
+     * message appends it to that topic.
+     */
     private RedriveGuard refusing(AdminCaller operator) {
         return topic -> !operator.isUser() || parts.rights().mayWrite(operator.user(), topic)
                 ? Optional.empty()

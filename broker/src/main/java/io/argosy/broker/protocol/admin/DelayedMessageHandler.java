@@ -26,12 +26,15 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
 
     private static final int BUCKETS_MAX = 10_000;
 
-    /** The maximum number of message lookups per request. They take about a second with a cold cache. */
+    /**
+     * The maximum number of delayed or transactional messages that one admin request looks up in the state store. That
+     * many lookups take about a second with a cold cache.
+     */
     static final int LOOKUPS_MAX = 100_000;
 
     /**
      * Lists the delayed messages that are due next. Forwards the request to the leader while this replica is still
-     * backfilling its log.
+     * fetching the older part of its log, which may hold those messages.
      */
     void list(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
         if (parts.node().status().backfilling()) {

@@ -24,14 +24,17 @@ record FailingMessageReporter(
 
     private static final Logger log = LoggerFactory.getLogger(FailingMessageReporter.class);
 
-    /** The maximum number of messages read from the log. Each can be as large as 4 MiB. */
+    /**
+     * The maximum number of failing messages that are read from the log to get their IDs and keys. It is small, because
+     * a message can be as large as 4 MiB.
+     */
     private static final int READ_MAX = 10;
 
     private static final long READ_SECONDS_MAX = 2;
 
     /**
-     * Describes the messages in the given order. Never fails: a message that cannot be read in time is reported without
-     * its ID and keys.
+     * Builds a description of each failing message, in the given order. Never fails: a message that cannot be read in
+     * time is reported without its ID and keys.
      */
     CompletableFuture<List<FailingMessage>> of(List<FailingMessageView> failing) {
         List<CompletableFuture<FailingMessage>> all = new ArrayList<>();

@@ -41,7 +41,10 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient other
                         upgrade.rise().risesIn().map(Duration::toMillis).orElse(0L));
     }
 
-    /** Asks another replica for its feature level. A version that reports none counts as the lowest level. */
+    /**
+     * Asks another replica which feature level it supports. A replica that is too old to report a level counts as
+     * supporting the lowest one.
+     */
     CompletableFuture<Integer> fetchLevel(ReplicaId member) {
         return others.send(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
                 .thenApply(FeatureLevelHandler::level);

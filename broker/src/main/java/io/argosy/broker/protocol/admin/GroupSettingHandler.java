@@ -23,14 +23,18 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
     private static final int ATTEMPTS_MAX = 1000;
     private static final int DELAYS_MAX = 64;
     /**
-     * The longest time for which a group may keep a filter that no consumer uses. It equals the default time for which
-     * a full topic retains messages for an inactive consumer group.
+     * The longest configurable time for which a consumer group retains messages for a subscription filter that no
+     * consumer currently uses. It equals the default time for which a full topic retains messages for an inactive
+     * consumer group.
      */
     private static final Duration KEEP_FILTERS_MAX = Duration.ofDays(7);
 
     private static final int REASON_CHARS_MAX = 1000;
 
-    /** The longest retry delay, which equals the maximum invisible duration. */
+    /**
+     * The longest allowed retry delay. It equals the longest time for which a delivered message can stay hidden from
+     * other consumers.
+     */
     private static final long DELAY_MILLIS_MAX = Duration.ofHours(12).toMillis();
 
     void configure(ConfigureGroupRequest request, AdminCall<ConfigureGroupResponse> call) {
@@ -60,8 +64,8 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
         if (call.failsPrecondition(startProblem(name, settings))) {
             return;
         }
-        // A group created without settings gets timestamp 0, so that it does not override its settings in another
-        // broker group.
+        // A consumer group created without settings gets change timestamp 0. The newest settings are copied between
+        // broker groups, so its defaults could otherwise override settings made elsewhere.
         long changedMillis = settings.equals(ConsumerGroupSettings.NONE)
                 ? 0
                 : call.changeTime(request.getChangedMillis(), clock.millis());
@@ -75,8 +79,8 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns why the group's start position cannot be changed, or empty if it can. Only the leader checks this,
-     * because only it knows the consumers. A follower returns empty and then forwards the request to the leader.
+     * Returns why the consumer group's start position (earliest or latest) cannot be changed, or empty if it can. Only
+     * the leader knows the consumers, so a follower returns empty and leaves the check to the leader.
      */
     private Optional<String> startProblem(String name, ConsumerGroupSettings wanted) {
         boolean changesStart = wanted.start().isPresent()
@@ -136,9 +140,9 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the requested acknowledgement timeout. Returns empty while the feature level does not support this
-     * setting, because the setting must then not be written to the log. In that case the request can only ask for the
-     * default, so nothing is lost.
+     * Returns the acknowledgement timeout that the request sets. Returns empty while the feature level does not allow
+     * this setting in the log. That loses nothing, because a request for anything but the default has already been
+     * rejected.
      */
     private Optional<Duration> ackTimeout(ConfigureGroupRequest request) {
         return request.hasAckTimeoutMillis() && parts.state().features().isOn(Feature.ACK_TIMEOUT)
@@ -147,8 +151,9 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the requested policy for when all of a group's messages fail. Returns empty while the feature level does
-     * not support this setting: the log cannot store it, and every group uses the default.
+     * Returns the requested policy for when a consumer group fails to process all of its messages: back off or
+     * continue. Returns empty while the feature level does not allow this setting in the log; every group then uses the
+     * default.
      */
     private Optional<ConsumerGroupSettings.AllFailPolicy> ifAllFail(ConfigureGroupRequest request) {
         if (!request.hasIfAllFail() || !parts.state().features().isOn(Feature.GROUPS_WAIT)) {
@@ -177,7 +182,7 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
                 : Optional.empty();
     }
 
-    /** Builds the request that gives a group exactly these settings, whatever it had before. */
+    /** Builds the request that gives a consumer group exactly these settings, replacing all previous ones. */
     private static ConfigureGroupRequest request(ConsumerGroupSettings own) {
         ConfigureGroupRequest.Builder request = ConfigureGroupRequest.newBuilder()
                 .setAttempts(own.attempts().orElse(0))

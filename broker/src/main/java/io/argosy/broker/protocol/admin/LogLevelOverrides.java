@@ -21,8 +21,8 @@ final class LogLevelOverrides {
     private static final Duration TIME_MAX = Duration.ofDays(1);
 
     /**
-     * The root of Argosy's loggers. Library loggers are excluded, because they would log client requests including
-     * credentials.
+     * The name of the parent of all Argosy loggers. The levels of library loggers cannot be overridden, because
+     * libraries would log client requests, including credentials.
      */
     private static final String ALL = "io.argosy";
 

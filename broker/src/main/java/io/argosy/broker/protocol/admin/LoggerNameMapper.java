@@ -7,7 +7,9 @@ import java.util.stream.Stream;
 /** Translates between the component names of {@code argosy raft log-level --of} and package names. */
 final class LoggerNameMapper {
 
-    /** The parents in which a component name is looked up, in this order. */
+    /**
+     * The package prefixes that are tried, in this order, to turn a component name such as "timer" into a package name.
+     */
     private static final List<String> PARENTS = List.of(
             "io.argosy.broker.",
             "io.argosy.broker.leader.",
@@ -15,7 +17,7 @@ final class LoggerNameMapper {
             "io.argosy.broker.protocol.",
             "io.argosy.");
 
-    /** Component names of earlier versions, which operators' scripts may still use. */
+    /** Maps the component names of earlier versions, which operators' scripts may still use, to the current names. */
     private static final Map<String, List<String>> ALIASES = Map.ofEntries(
             Map.entry("classic", List.of("leader.remoting")),
             Map.entry("due", List.of("timer")),
@@ -48,7 +50,10 @@ final class LoggerNameMapper {
                 .toList();
     }
 
-    /** Returns the component names of those loggers that belong to a package, sorted. */
+    /**
+     * Returns the sorted component names for the given logger names. Ignores loggers that are not named after an Argosy
+     * package.
+     */
     static List<String> namesOf(Stream<String> loggerNames) {
         return loggerNames
                 .filter(name -> name.matches(PACKAGE))
@@ -57,7 +62,10 @@ final class LoggerNameMapper {
                 .toList();
     }
 
-    /** Also finds a package that has no logger yet, because a follower has not loaded the leader's classes. */
+    /**
+     * Returns whether the Argosy package exists. It checks the class path instead of the loggers, because a package has
+     * no logger until its classes are loaded, as with the leader's classes on a follower.
+     */
     private static boolean exists(String name) {
         return name.matches(PACKAGE)
                 && LoggerNameMapper.class.getResource("/" + name.replace('.', '/') + "/package-info.class") != null;

@@ -23,7 +23,10 @@ import java.util.Optional;
  */
 record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
 
-    /** Returns whether the operator may know that the topic has a message. */
+    /**
+     * Returns whether the operator may see that messages exist in the topic, which does not include reading their
+     * content.
+     */
     boolean sees(int topicId) {
         return may(Action.DESCRIBE, topicId);
     }
@@ -33,19 +36,26 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
         return may(Action.SUBSCRIBE, topicId);
     }
 
-    /** Returns the permission that an operator who {@link #sees} the topic lacks to read its messages. */
+    /**
+     * Returns the permission that the operator lacks to read the content of the topic's messages; empty if none is
+     * lacking. The operator must already be allowed to see the topic.
+     */
     Optional<AccessPermission> toRead(int topicId) {
         return operator.lacks(Action.SUBSCRIBE, Resource.TOPIC, storedName(topicId));
     }
 
-    /** Returns the name of the topic for the audit log, even if it is deleted; empty if it is deleted permanently. */
+    /**
+     * Returns the topic's name, even if the topic is soft-deleted. Returns an empty string if it is deleted
+     * permanently.
+     */
     String storedName(int topicId) {
         return topics.stored(topicId).map(TopicView::name).orElse("");
     }
 
     /**
-     * Returns whether the operator may read consumers' failure reasons. A reason may quote the message and is also
-     * stored in the group's dead-letter queue, so both subscribe permissions are required.
+     * Returns whether the operator may read the reasons that consumers reported for failed messages. A reason may quote
+     * the message and is also stored in the group's dead-letter queue. The operator therefore needs the subscribe
+     * permission on both the topic and that queue.
      */
     boolean readsFailures(int topicId, String group) {
         return reads(topicId) && operator.may(Action.SUBSCRIBE, Resource.TOPIC, DEAD_LETTER_PREFIX + group);
@@ -69,7 +79,10 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
         }
     }
 
-    /** Copies an explicit list of fields, so that fields added by later versions stay hidden. */
+    /**
+     * Returns a copy of the message without its body, keys and properties. It copies only an explicit list of fields,
+     * so that fields added by later versions stay hidden.
+     */
     private static Message withoutContent(Message message) {
         SystemProperties from = message.getSystemProperties();
         SystemProperties.Builder kept = SystemProperties.newBuilder()
@@ -80,7 +93,8 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
         if (from.hasDeliveryTimestamp()) {
             kept.setDeliveryTimestamp(from.getDeliveryTimestamp());
         }
-        // Dead-letter listings show the message group, because messages are redriven in order within it.
+        // Keep the message group (the FIFO ordering key). Dead-letter listings show it, because messages with the same
+        // key are resent in order.
         if (from.hasMessageGroup()) {
             kept.setMessageGroup(from.getMessageGroup());
         }

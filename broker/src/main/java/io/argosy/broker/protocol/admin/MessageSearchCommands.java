@@ -47,14 +47,17 @@ final class MessageSearchCommands {
     private static final int LIMIT_MAX = 1000;
     private static final long WAIT_MILLIS = 1000;
 
-    /** Topic IDs start at 1. */
+    /** A topic ID that matches no topic, because real IDs start at 1. */
     private static final int NO_TOPIC = 0;
 
     /** Limits concurrent searches, so that threads remain free for other admin requests. */
     private static final class SearchLimiter {
         private final Semaphore searches;
 
-        /** Lets one more search wait for a permit, because most searches are short. */
+        /**
+         * A permit that lets one search wait when the limit on concurrent searches is reached. Waiting is worthwhile
+         * because most searches are short.
+         */
         private final Semaphore waiting = new Semaphore(1);
 
         SearchLimiter(int searches) {
@@ -189,8 +192,8 @@ final class MessageSearchCommands {
     }
 
     /**
-     * Adds the messages that the caller may see. Others are omitted, so that a search by ID cannot reveal other users'
-     * topics.
+     * Adds the search hits that the caller may see to the response. Other hits are omitted, so that a search by ID
+     * cannot reveal other users' topics.
      */
     private void add(List<MessageSearchHit> found, FindMessagesResponse.Builder response) {
         if (found.isEmpty()) {
@@ -211,8 +214,8 @@ final class MessageSearchCommands {
     }
 
     /**
-     * Adds the visible part of a message's history to the response. The permissions of the topic that the message was
-     * first sent to apply.
+     * Adds the part of a message's history that the caller may see to the response. Access to the message is decided by
+     * the caller's permissions on the topic to which it was first sent.
      */
     private void addHistory(MessageHistory history, ExplainMessageResponse.Builder response) {
         Optional<MessageHistory.QueuePosition> origin = Stream.concat(

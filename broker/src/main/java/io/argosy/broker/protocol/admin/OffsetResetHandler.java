@@ -22,7 +22,7 @@ record OffsetResetHandler(AdminDependencies parts) {
     private static final Logger log = LoggerFactory.getLogger(OffsetResetHandler.class);
 
     void seek(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
-        // The group may have just started consuming, so wait for its pending writes.
+        // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
         parts.consuming().whenApplied(() -> seekSettled(request, call));
     }
 

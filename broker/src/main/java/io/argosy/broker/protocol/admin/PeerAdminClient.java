@@ -25,7 +25,9 @@ import java.util.function.Function;
 /** A client for the admin ports of the other replicas, used mainly to forward requests to the leader. */
 final class PeerAdminClient implements AutoCloseable {
 
-    /** Marks a forwarded request, which is never forwarded a second time. */
+    /**
+     * The gRPC header that marks a request as forwarded by another replica, so that it is not forwarded a second time.
+     */
     static final Metadata.Key<String> FORWARDED = Metadata.Key.of("argosy-forwarded", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final int ANSWER_BYTES_MAX = 16 << 20;
@@ -50,7 +52,10 @@ final class PeerAdminClient implements AutoCloseable {
         return send(replica, method, request, mark, TIMEOUT);
     }
 
-    /** Forwards a request to the leader on behalf of the operator. Fails as {@link #send} does. */
+    /**
+     * Forwards an admin request to the leader on behalf of the operator. The future fails with a
+     * {@link StatusRuntimeException} if the leader is unreachable.
+     */
     <Q, A> CompletableFuture<A> forward(
             ReplicaId leader, AdminCaller operator, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
         Metadata headers = AdminAuthInterceptors.passedOnBy(operator);

@@ -9,14 +9,17 @@ import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
 /**
- * Counts delayed messages and open transactions. The time index also keeps recalled messages and ended transactions for
- * a while, so each index row must be looked up.
+ * Counts delayed messages and open transactions by scanning their index in the state store. The index also keeps
+ * canceled messages and ended transactions for a while, so the message of each index row must be looked up.
  *
  * @param looksMax the maximum number of lookups per request
  */
 record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
 
-    /** Stepping over an index row costs much less than looking up its message. */
+    /**
+     * How many index rows a scan may visit per allowed message lookup. Visiting a row costs much less than looking up
+     * its message.
+     */
     private static final int ROWS_PER_LOOKUP = 20;
 
     /**
@@ -51,7 +54,8 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
     /**
      * The total number of delayed messages, regardless of their due time.
      *
-     * @param upperBound whether the number includes half messages, because there were too many to subtract
+     * @param upperBound whether the number also includes messages of open transactions, because there were too many to
+     *     count and subtract
      */
     record DelayedCount(long messages, boolean upperBound) {}
 
@@ -62,18 +66,23 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
         return new DelayedCount(Math.max(0, waiting.totals().messages() - subtracted), halves[0] > rowsMax());
     }
 
-    /** The accuracy of the counts from {@link #perSpan}. */
+    /** The accuracy of the counts of delayed messages per time bucket. */
     enum Accuracy {
         EXACT,
-        /** Not every message was looked up, so the later counts include recalled messages. */
+        /**
+         * The limit on message lookups was reached, so the counts of the later time buckets include canceled messages.
+         */
         INCLUDES_RECALLED,
-        /** As {@link #INCLUDES_RECALLED}, and the scan ended early, so the last counts are lower bounds. */
+        /**
+         * The limit on scanned index rows was reached, so the last time buckets miss messages. Later buckets may also
+         * include canceled messages.
+         */
         TRUNCATED
     }
 
     /**
-     * Passes the time bucket index of each message that is due within the buckets to {@code message}. Overdue messages
-     * belong to the first bucket.
+     * Builds a histogram of delivery times: calls {@code message} with the time bucket index of each delayed message
+     * that is due within the buckets. Overdue messages belong to the first bucket.
      */
     Accuracy perSpan(long fromMillis, long spanMillis, int spans, IntConsumer message) {
         long[] rows = {0};
@@ -96,7 +105,10 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
         return rows[0] > looksMax ? Accuracy.INCLUDES_RECALLED : Accuracy.EXACT;
     }
 
-    /** Returns a note on which counts are inexact, or an empty string if all are exact. */
+    /**
+     * Returns a note for the operator on which counts of delayed messages are inexact, or an empty string if all are
+     * exact.
+     */
     String caveats(Accuracy accuracy, DelayedCount delayed) {
         List<String> caveats = new ArrayList<>();
         if (accuracy != Accuracy.EXACT) {

@@ -9,18 +9,19 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The ID and keys of a delayed or half message, read from its stored bytes for a listing.
+ * The ID and keys of a delayed or uncommitted transactional message, read from its stored bytes for an admin listing.
  *
  * @param id the message ID, or empty if the bytes are unreadable; the message is still listed so that an operator can
- *     resolve it
+ *     cancel it or roll it back
  * @param problem the reason why the bytes are unreadable, or empty
  */
 record PendingMessageSummary(String id, List<String> keys, String problem) {
 
-    /** Reads the message. May block on disk I/O. */
+    /** Reads the message's ID and keys from its stored bytes. May block on disk I/O. */
     static PendingMessageSummary of(PendingMessage message, PendingMessageReader bodies) {
         try {
-            // A message that was just resolved has no bytes, which parse as a message without ID and keys.
+            // If the message has just been enqueued or canceled, its bytes are gone. Parse an empty buffer then, which
+            // yields no ID and no keys.
             SystemProperties system = Message.parseFrom(
                             bodies.withBytes(message).map(PendingMessage::bytes).orElse(ByteBuffer.allocate(0)))
                     .getSystemProperties();

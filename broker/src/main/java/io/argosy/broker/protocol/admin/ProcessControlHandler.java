@@ -19,12 +19,17 @@ final class ProcessControlHandler {
 
     private static final Logger log = LoggerFactory.getLogger(ProcessControlHandler.class);
 
-    /** The duration of a drain. It expires so that a replica that nobody undrains can become leader again. */
+    /**
+     * How long a drained replica avoids becoming leader. The drain expires so that a replica can lead again even if no
+     * operator ends it.
+     */
     private static final Duration DRAIN = Duration.ofHours(1);
 
     private final AdminDependencies.ProcessControls controls;
 
-    /** Empty if the broker is embedded in a program that does not use Logback. */
+    /**
+     * The temporary overrides of log levels; empty if the broker is embedded in a program that does not use Logback.
+     */
     private final Optional<LogLevelOverrides> levels;
 
     ProcessControlHandler(AdminDependencies.ProcessControls controls) {

@@ -43,8 +43,9 @@ record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler featur
     }
 
     /**
-     * Returns whether the result was produced by this replica as the leader. Only a leader can succeed or give a reason
-     * for a rejection. A forwarded response already carries the leader's ID.
+     * Returns whether the result of a membership change shows that this replica is the leader. Only a leader can
+     * succeed or give a reason for a rejection. Responses to forwarded requests do not need this test, because they
+     * already carry the leader's ID.
      */
     private static boolean isOfLeader(AdminStatus status, String reason) {
         return status.getCode() == AdminCode.ADMIN_CODE_OK || !reason.isEmpty();

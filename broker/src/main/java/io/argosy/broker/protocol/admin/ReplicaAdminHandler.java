@@ -25,7 +25,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Handles the admin requests that address this replica itself: describe, bootstrap and scrub. */
+/**
+ * Handles the admin requests that address this replica itself: describe it, bootstrap its broker group, and scrub
+ * (verify the checksums of its stored data).
+ */
 final class ReplicaAdminHandler {
 
     private static final Logger log = LoggerFactory.getLogger(ReplicaAdminHandler.class);
@@ -133,8 +136,8 @@ final class ReplicaAdminHandler {
     }
 
     /**
-     * Adds the messages that were deleted unread, and the topics that reject sends because they are full of unread
-     * messages.
+     * Adds two lists to the replica's description: the counts of messages that were deleted unread, and the topics that
+     * reject sends because they are full of unread messages.
      */
     private void addUnread(DescribeReplicaResponse.Builder response) {
         dependencies.leading().deletedUnread().losses().stream()
@@ -174,7 +177,8 @@ final class ReplicaAdminHandler {
             call.end(AdminResponses.invalid("the scrub rate in bytes per second must be below " + Long.MAX_VALUE));
             return;
         }
-        // Read the status before starting: the caller waits until the number of finished scrubs exceeds this value.
+        // Read the status before starting the scrub, because the caller detects completion by waiting for the count of
+        // finished scrubs to exceed the count in this response.
         ScrubStatus now = dependencies.node().scrubStatus();
         if (request.getBegin()) {
             log.info("scrub requested bytesPerSecond={}", request.getBytesPerSecond());

@@ -22,10 +22,16 @@ public final class ReplicaStopReasonExchange {
 
     private static final Logger log = LoggerFactory.getLogger(ReplicaStopReasonExchange.class);
 
-    /** How long to wait for the other replicas. The process must exit even if none responds. */
+    /**
+     * How long a stopping replica waits for the other replicas to acknowledge its stop reason. The process must exit
+     * even if none responds.
+     */
     private static final long TIMEOUT_MILLIS = 500;
 
-    /** How long a replica may still appear responsive after it has reported its stop. */
+    /**
+     * How long a replica may still appear responsive after it has reported that it is stopping. If it is responsive
+     * after that time, it is assumed to have restarted.
+     */
     private static final long GRACE_MILLIS = 5_000;
 
     private final InstantSource clock;
@@ -40,7 +46,10 @@ public final class ReplicaStopReasonExchange {
         this.clock = clock;
     }
 
-    /** Sets the function that sends a report to all other replicas and completes when all have responded. */
+    /**
+     * Sets the function that sends this replica's stop reason to all other replicas. Its future completes when all have
+     * responded.
+     */
     void setSender(Function<StoppedReplica, Future<?>> tellAll) {
         others = tellAll;
     }
@@ -74,7 +83,7 @@ public final class ReplicaStopReasonExchange {
     }
 
     /**
-     * Returns the latest report of each replica that has not restarted since.
+     * Returns the latest stop reason of each replica that has not restarted since it sent that reason.
      *
      * @param answers tests whether the replica with the given ID is currently responsive
      */

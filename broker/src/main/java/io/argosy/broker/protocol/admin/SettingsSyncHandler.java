@@ -9,7 +9,10 @@ import java.security.SecureRandom;
 /** Serves the settings of topics and consumer groups to other broker groups, which copy the newer ones. */
 final class SettingsSyncHandler {
     private final AdminDependencies dependencies;
-    /** A random offset added to revisions, so that revisions from different processes do not collide. */
+    /**
+     * A random number that is added to the settings revision in each response, so that a caller does not mistake a
+     * revision from another broker process for one that it has already copied.
+     */
     private final long process = new SecureRandom().nextLong();
 
     SettingsSyncHandler(AdminDependencies dependencies) {

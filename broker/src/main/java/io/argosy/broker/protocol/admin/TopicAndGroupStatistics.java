@@ -16,14 +16,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Computes the message counts of topics and the lag of consumer groups from this replica's applied parts.state(). */
+/** Computes the message counts of topics and the lag of consumer groups from this replica's applied state. */
 record TopicAndGroupStatistics(AdminDependencies parts) {
 
     TopicFigures ofTopic(TopicView topic) {
         long messages = 0;
         long written = 0;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            // Read the start offset first, because it can advance up to the end offset concurrently.
+            // Read the start offset before the end offset. Both can advance concurrently, so in the other order the
+            // start could exceed the end.
             long first = parts.state().queues().minOffset(topic.topicId(), queueId);
             long end = parts.state().queues().maxOffset(topic.topicId(), queueId);
             messages += Math.max(0, end - first); // The topic may be deleted concurrently.

@@ -52,8 +52,8 @@ import java.util.stream.IntStream;
 record TopicHandler(AdminDependencies parts, InstantSource clock) {
 
     /**
-     * The number of queues sampled for a topic's newest message. Each costs a store lookup, and producers use all
-     * queues, so a sample suffices.
+     * The maximum number of a topic's queues that are inspected to find its newest message. Each queue costs a state
+     * store lookup, and a sample suffices because producers use all queues.
      */
     private static final int QUEUES_LOOKED_AT_MAX = 256;
 
@@ -164,7 +164,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         return response.build();
     }
 
-    /** Returns the status for the outcome of a topic command that was not applied. */
+    /** Converts the failed outcome of a topic command to an error status. */
     private static AdminStatus failure(TopicCommandOutcome outcome) {
         if (outcome instanceof TopicCommandOutcome.Missing missing) {
             return noSuchTopic(missing.name());

@@ -19,8 +19,8 @@ import java.util.Optional;
 record TransactionHandler(AdminDependencies parts, InstantSource clock) {
 
     /**
-     * Lists the open transactions. Only the leader knows their status checks, so without a leader the response contains
-     * only this replica's applied state.
+     * Lists the open transactions. Only the leader knows how often their producers were asked for the outcome. If no
+     * leader responds, this replica lists the transactions without that information.
      */
     void list(ListTransactionsRequest request, AdminCall<ListTransactionsResponse> call) {
         int limit = AdminResponses.pageSize(request.getLimit());

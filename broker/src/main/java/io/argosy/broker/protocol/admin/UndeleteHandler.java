@@ -153,9 +153,9 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the consumers, by group, that could skip messages if the topic were restored. Consumers read and commit
-     * by topic name, so they may hold offsets of a newer topic with the same name. For example, a consumer at offset 50
-     * in the old topic and 212 in the newer one would skip offsets 50 to 211.
+     * Returns the consumers, by group, that could skip messages if a deleted topic were restored. Consumers read and
+     * commit by topic name, so they may hold offsets of a newer topic with the same name. For example, a consumer at
+     * offset 50 in the deleted topic and 212 in the newer one would skip offsets 50 to 211.
      */
     private SortedMap<String, SortedSet<String>> withOtherOffsets(TopicView old, UndeleteRequest request) {
         String name = newName(request);

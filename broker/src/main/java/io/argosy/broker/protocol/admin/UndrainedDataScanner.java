@@ -33,10 +33,10 @@ final class UndrainedDataScanner {
     }
 
     /**
-     * Runs one scan.
+     * Returns the data that would be lost if this broker group were removed now.
      *
      * @param readings the subscriptions of the consumer groups that have live consumers
-     * @param looksMax the maximum number of pending messages to inspect
+     * @param looksMax the maximum number of delayed and transactional messages to inspect
      */
     static DescribeLeftResponse.Builder of(
             ReplicatedState state, Map<String, GroupSubscriptions> readings, String brokerGroup, int looksMax) {
@@ -140,8 +140,8 @@ final class UndrainedDataScanner {
     }
 
     /**
-     * Counts delayed messages and open transactions. Those of deleted topics stay in the state until they are due, and
-     * are ignored.
+     * Counts delayed messages and open transactions. Ignores those of deleted topics, which stay in the state store
+     * until they are due.
      */
     private void waiting(int looksMax) {
         long all = state.pending().totals().messages();
@@ -162,15 +162,16 @@ final class UndrainedDataScanner {
             }
             return ++looks[0] < looksMax;
         };
-        // Scan the pending messages that are stored in the log first, then those copied to the state store. In this
-        // order, a message that is copied during the scan is not missed.
+        // Scan the delayed and transactional messages that are stored in the log first, and then those that retention
+        // has copied to the state store. In this order, a message that is copied during the scan is not missed.
         state.pending().scanInLogBackwards(count);
         if (looks[0] < looksMax) {
             state.pending().scanOwnRows(0, Long.MAX_VALUE, true, count);
         }
         boolean more = looks[0] == looksMax;
         add(transactions.setMore(more), transactions.getCount());
-        // Messages that were not inspected count as delayed messages, the more common kind.
+        // If the scan reached its limit, count the uninspected messages as delayed, because those are more common than
+        // transactional ones.
         add(delayed.setMore(more), more ? all - transactions.getCount() : delayed.getCount());
     }
 }

@@ -65,7 +65,10 @@ public final class BrokerGroupConnections implements AutoCloseable {
                 .map(Replica::adminAddress);
     }
 
-    /** Closes the connections to replicas that are no longer targets. Call it periodically. */
+    /**
+     * Closes the connections to replicas that no longer serve as the contact for their broker group, as after a leader
+     * change. Call it periodically.
+     */
     public synchronized void closeUnused() {
         List<String> wanted = targets().stream().map(Target::address).toList();
         for (String address : List.copyOf(channels.keySet())) {

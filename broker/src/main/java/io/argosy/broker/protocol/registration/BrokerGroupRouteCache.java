@@ -51,13 +51,19 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     private static final Logger log = LoggerFactory.getLogger(BrokerGroupRouteCache.class);
 
-    /** The maximum response size, which equals the largest full state that a name server accepts. */
+    /**
+     * The maximum size of a name server's response. It equals the largest registration that a name server accepts from
+     * a broker.
+     */
     private static final int ANSWER_BYTES_MAX = 64 << 20;
 
     /** The request timeout, which bounds how long a topic's first send waits for an unresponsive name server. */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-    /** The retry interval until the first response arrives. */
+    /**
+     * The interval at which a failed request for routes is retried, until a name server has responded for the first
+     * time.
+     */
     private static final long FIRST_AGAIN_MILLIS = 200;
 
     private final String ownGroup;
@@ -118,8 +124,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     /**
-     * Returns the groups that may have cluster settings, or empty if name servers are configured but none has responded
-     * yet.
+     * Returns the other broker groups that may store the cluster settings (users and permissions). Returns empty if
+     * name servers are configured but none has responded yet.
      */
     public Optional<List<BrokerGroup>> maybeWithSettings() {
         if (!loaded && !nameServers.isEmpty()) {
@@ -153,8 +159,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     /**
-     * Returns whether a replica of this group runs an older version that auto-creates topics only in the first broker
-     * group by name. Returns false if no name server has reported the replica.
+     * Returns whether the given replica of this broker group runs an older version, which auto-creates topics only in
+     * the alphabetically first broker group. Returns false if no name server has reported the replica.
      */
     public boolean createsByName(int replicaId) {
         return own.stream()
@@ -163,8 +169,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     /**
-     * Returns the replicas of this group that accept remoting clients, or empty until a name server lists this replica
-     * among them.
+     * Returns the IDs of this broker group's replicas that accept remoting clients, according to a name server. Returns
+     * empty until the name server's list includes the local replica.
      */
     public Optional<Set<Integer>> remotingReplicas() {
         return own.map(group -> group.replicas().stream()
@@ -213,7 +219,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         }
         thread.execute(() -> {
             waiting.add(task);
-            // The response to a request in flight may predate the topic, so the task waits for the next request.
+            // If a request to the name server is already in flight, its response may be too old for this task. The task
+            // then waits for the next request.
             if (!asking) {
                 fetch();
             }
@@ -233,8 +240,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                     + " Start that broker group. If it is permanently lost, run 'argosy topic create " + topic
                     + " --type fifo'");
         }
-        // Choose the creating group by the same rule as the routes (D18), so that two groups never both create the
-        // topic.
+        // Choose the broker group that creates the topic by the same rule that routes clients to it (D18), so that two
+        // groups never both create the topic.
         List<BrokerGroup> all = new ArrayList<>(groups());
         all.add(own.orElseGet(this::unregistered));
         return RouteEncoder.creator(topic, all)
@@ -242,7 +249,10 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                 .map(group -> "it is being created in broker group " + name(group) + ": refresh its route");
     }
 
-    /** Returns this broker group as its clients see it while no name server reports it. */
+    /**
+     * Returns a stand-in description of this broker group that contains only this replica. It is used while no name
+     * server reports the group.
+     */
     private BrokerGroup unregistered() {
         List<Replica> onlySelf = List.of(new Replica(self, "", 0, "", true));
         return new BrokerGroup(ownGroup, Optional.empty(), 0, Optional.empty(), onlySelf, Optional.of(1));
@@ -295,7 +305,10 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                 }));
     }
 
-    /** Runs a task, isolating its failure from the tasks of other clients. */
+    /**
+     * Runs a task that has waited for fresh routes. An exception is only logged, so that the other waiting tasks still
+     * run.
+     */
     private static void run(Runnable task) {
         try {
             task.run();
@@ -328,8 +341,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     /**
-     * Handles a failed request. The next request goes to the next name server over a new channel, which resolves the
-     * host name again.
+     * Handles a failed request for routes. The next request goes to the next name server over a new channel, which
+     * resolves the host name again.
      */
     private void failed(Throwable failure) {
         disconnect();
@@ -344,7 +357,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                     issue);
         }
         if (!loaded && !again) {
-            // Retry soon, because a new broker group waits for the first response.
+            // Retry soon, because a new broker group accepts no clients until a name server has responded.
             again = true;
             var unused = thread.schedule(this::retryFetch, FIRST_AGAIN_MILLIS, TimeUnit.MILLISECONDS);
         }

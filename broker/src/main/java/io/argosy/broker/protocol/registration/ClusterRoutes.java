@@ -26,8 +26,8 @@ public record ClusterRoutes(RouteSource own, BrokerGroupRouteCache others) imple
     }
 
     /**
-     * Treats the local group as available unless a name server reports otherwise. During an election, a replica cannot
-     * tell whether its group has lost the majority.
+     * Marks the local broker group as available even if it has no leader, unless a name server reports it as
+     * unavailable. A replica cannot tell a brief election from the loss of its majority.
      */
     private BrokerGroup judged(BrokerGroup group) {
         return !group.available() && others.own().map(BrokerGroup::available).orElse(true)

@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies newer cluster settings from other broker groups. The leader polls them, mostly the group that owns the
- * settings (the home group), and proposes newer settings to its own log. In a new group, every replica polls until it
- * knows whether any settings exist.
+ * Copies newer cluster settings (users and permissions) from other broker groups. The leader polls the other groups,
+ * mostly the one that owns the settings, and proposes newer settings to its own log. In a new broker group, every
+ * replica polls until it knows whether any settings exist.
  */
 public final class ClusterSettingsSync {
 
@@ -49,7 +49,7 @@ public final class ClusterSettingsSync {
         this.clock = clock;
     }
 
-    /** Polls one broker group. Call it about twice a second, from one thread. */
+    /** Asks one other broker group for newer cluster settings. Call it about twice a second, from one thread. */
     public void poll() {
         joining.poll();
         List<Target> others = links.targets();

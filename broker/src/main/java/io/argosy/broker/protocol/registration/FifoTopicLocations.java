@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The other broker group in which each FIFO topic was last seen. A name server forgets a broker group that is down when
- * the name server restarts, or after a day at most. Without this record, the next send would auto-create the topic a
- * second time and break the order of its message groups.
+ * Remembers, for each FIFO topic of another broker group, the group in which it was last seen. Name servers forget a
+ * broker group that is down, when they restart or after a day at most. Without this record, the next send would then
+ * auto-create the topic a second time and break its message order.
  *
  * <p>The file {@code fifo-topics} in the data directory has one line per topic: its name, a space and the broker group.
  * Confined to the thread of {@link BrokerGroupRouteCache}.
@@ -34,7 +34,7 @@ final class FifoTopicLocations {
     private Map<String, String> groupByTopic = new HashMap<>();
     private boolean saveFailed;
 
-    /** Loads the file if it exists. */
+    /** Loads the saved locations of FIFO topics from the data directory, if there are any. */
     FifoTopicLocations(Path dataDirectory) {
         this.file = dataDirectory.resolve("fifo-topics");
         try {
@@ -59,7 +59,8 @@ final class FifoTopicLocations {
     }
 
     /**
-     * Replaces the records of the broker groups that a name server reports, and keeps those of all other groups.
+     * Replaces the recorded FIFO topics of the broker groups that a name server has reported, and keeps those of all
+     * other groups.
      *
      * @param reported the FIFO topics of each reported broker group, which may be none
      */

@@ -30,10 +30,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class GroupNameTenureTracker {
 
-    /** A group that is not registered for this long loses its claim to its name. */
+    /** The time without a registration after which a broker group loses its claim to its name at a name server. */
     static final Duration FORGOTTEN_AFTER = Duration.ofDays(1);
 
-    /** Name servers respond every second, so a gap of this length does not count as time held. */
+    /**
+     * The shortest gap between accepted registrations that counts as an outage. An outage is not added to the time for
+     * which the broker group has held its name. Name servers normally respond every second.
+     */
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final long SAVE_SECONDS = TimeUnit.HOURS.toSeconds(1);
@@ -65,10 +68,10 @@ public final class GroupNameTenureTracker {
     }
 
     /**
-     * Loads the file if it exists.
+     * Creates the tracker, and loads its saved state from the data directory if there is any.
      *
-     * @param nanoClock measures how long a name was held
-     * @param clock used only to check whether the last acceptance was within a day
+     * @param nanoClock measures how long the broker group has held its name
+     * @param clock used only to check whether the last accepted registration was within a day
      */
     public GroupNameTenureTracker(Path dataFolder, LongSupplier nanoClock, InstantSource clock) {
         this.file = dataFolder.resolve("registrations");
@@ -97,7 +100,10 @@ public final class GroupNameTenureTracker {
         byAddress.put(words[0], held);
     }
 
-    /** Returns how long the name server has accepted the group, or 0 if it has not done so within the last day. */
+    /**
+     * Returns for how many seconds the broker group has been registered with the name server, or 0 if it was not
+     * registered there within the last day.
+     */
     long seconds(HostPort nameServer, UUID group) {
         RegistrationAge held = byAddress.get(nameServer.toString());
         if (held == null || !held.group.equals(group)) {
@@ -107,13 +113,13 @@ public final class GroupNameTenureTracker {
         return agoSeconds < FORGOTTEN_AFTER.toSeconds() ? held.seconds() : 0;
     }
 
-    /** Records that the name server has just accepted the group. */
+    /** Records that the name server has just accepted the broker group's registration. */
     void accepted(HostPort nameServer, UUID group) {
         long nowNanos = nanoClock.getAsLong();
         boolean goesOn = seconds(nameServer, group) > 0;
         RegistrationAge held = byAddress.get(nameServer.toString());
         if (held == null || !goesOn) {
-            // Start at one second, because 0 means never accepted.
+            // Start the registration's age at one second, because 0 means that the group was never registered.
             held = new RegistrationAge(group, TimeUnit.SECONDS.toNanos(1), nowNanos);
             byAddress.put(nameServer.toString(), held);
         }
@@ -127,7 +133,8 @@ public final class GroupNameTenureTracker {
     }
 
     /**
-     * Writes the file without fsync. After a power failure, an older file or the values of the other replicas suffice.
+     * Saves the registration ages without fsync. If a power failure loses the write, the older file or the ages that
+     * the other replicas report are good enough.
      */
     private void save() {
         List<String> lines = new ArrayList<>();

@@ -31,7 +31,7 @@ final class NameServerLink {
     private static final Logger log = LoggerFactory.getLogger(NameServerLink.class);
     private static final int ACK_BYTES_MAX = 1 << 20;
 
-    /** The number of unacknowledged updates after which the name server counts as unresponsive. */
+    /** The number of unacknowledged registration updates after which the name server counts as unresponsive. */
     private static final int UNANSWERED_MAX = 30;
 
     private final HostPort address;
@@ -83,7 +83,7 @@ final class NameServerLink {
         attempt.ifPresent(current -> current.reportChanges(history, fence));
     }
 
-    /** Makes the next update contain the full state instead of a delta. */
+    /** Makes the next registration update contain all topics and replicas, instead of only the changes. */
     void sendFullNext() {
         attempt.ifPresent(current -> current.fullNext = true);
     }
@@ -156,7 +156,10 @@ final class NameServerLink {
             }
         }
 
-        /** Sends the pending changes, and returns whether there were any. */
+        /**
+         * Sends the registration changes that the name server has not been sent yet, and returns whether there were
+         * any.
+         */
         boolean reportChanges(TopicChangeHistory history, GroupFence fence) {
             if (stream.isEmpty() || !(fullNext || history.hasNewerThan(sentVersion))) {
                 return false;

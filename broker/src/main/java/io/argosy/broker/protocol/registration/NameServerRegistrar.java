@@ -94,7 +94,10 @@ public final class NameServerRegistrar implements AutoCloseable {
         var unusedToo = thread.scheduleWithFixedDelay(this::poll, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Polls the state that has no change listeners, and sends an early heartbeat if it changed. */
+    /**
+     * Sends an early heartbeat if this replica's membership, the replica addresses or the retry policies have changed.
+     * These are polled because they have no change listeners.
+     */
     private void poll() {
         if (standing.get().isPresent() != registering || (registering && hasChanged())) {
             beat();
@@ -111,8 +114,8 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     /**
-     * Sends the full state immediately, for changes that a delta cannot carry, such as namespaces and the drain stage.
-     * Callable from any thread.
+     * Sends a complete registration to all name servers immediately. It is used for changes that an incremental update
+     * cannot carry, such as those to namespaces or to the broker group's drain state. Callable from any thread.
      */
     public void sendFullState() {
         thread.execute(() -> {
@@ -126,7 +129,7 @@ public final class NameServerRegistrar implements AutoCloseable {
         thread.execute(() -> links.forEach(NameServerLink::close));
         thread.shutdown();
         try {
-            // The registrar thread may still be writing to the data directory.
+            // Wait for the registrar thread, because it may still be writing to the data directory.
             if (!thread.awaitTermination(1, TimeUnit.SECONDS)) {
                 log.warn("the registrar is still running replica={}", config.self());
             }
@@ -147,14 +150,16 @@ public final class NameServerRegistrar implements AutoCloseable {
                 .anyMatch(server -> server.standing() == NameServerState.RegistrationStatus.REGISTERED);
     }
 
-    /** Returns whether the name server has a different cluster secret. */
+    /** Returns whether the name server rejects this replica because their cluster secrets differ. */
     public boolean isSecretRejectedBy(String nameServer) {
         return nameServers().stream()
                 .filter(server -> server.address().toString().equals(nameServer))
                 .anyMatch(server -> NameServerState.isSecretMismatch(server.detail()));
     }
 
-    /** Returns the reason if at least one name server rejects this replica and none accepts it. */
+    /**
+     * Returns why this replica's registration is rejected, if at least one name server rejects it and none accepts it.
+     */
     public Optional<String> rejection() {
         List<NameServerState> all = nameServers();
         return all.stream().anyMatch(server -> server.standing() == NameServerState.RegistrationStatus.REGISTERED)
@@ -166,8 +171,8 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     /**
-     * Returns {@link #rejection} until a name server first accepts this replica, so that a later rejection does not stop
-     * a serving replica.
+     * Returns why the name servers reject this replica at startup. Always returns empty once any name server has
+     * accepted it, so that a later rejection does not stop a serving replica.
      */
     public Optional<String> rejectionAtStart() {
         return taken ? Optional.empty() : rejection();
@@ -232,8 +237,8 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     /**
-     * Builds the full state. It reads the version first, so the topics are at least as new; sending a change twice is
-     * harmless.
+     * Builds a complete registration for a name server. The topics' version number is read before the topics, so a
+     * concurrent change may be sent twice, which is harmless, but is never missed.
      */
     private Optional<RegistrationUpdate> fullState(HostPort nameServer) {
         long version = topics.version();

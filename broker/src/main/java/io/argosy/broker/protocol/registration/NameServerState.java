@@ -17,8 +17,8 @@ public record NameServerState(HostPort address, RegistrationStatus standing, Str
     }
 
     /**
-     * Returns whether the detail, which starts with the failed call's gRPC status, indicates a different cluster
-     * secret.
+     * Returns whether the text of a registration failure means that the name server has a different cluster secret. The
+     * text starts with the failed call's gRPC status.
      */
     public static boolean isSecretMismatch(String detail) {
         return detail.startsWith("UNAUTHENTICATED")
@@ -31,9 +31,14 @@ public record NameServerState(HostPort address, RegistrationStatus standing, Str
      */
     public enum RegistrationStatus {
         REGISTERED,
-        /** Another group or process has registered the same name. An operator must resolve the conflict. */
+        /**
+         * The name server rejects this replica, because another broker group or process has registered the same name.
+         * An operator must resolve the conflict.
+         */
         REFUSED,
-        /** Not connected or not accepted yet. The replica retries every second. */
+        /**
+         * The name server is not connected, or has not accepted the registration yet. The replica retries every second.
+         */
         UNREACHABLE
     }
 }

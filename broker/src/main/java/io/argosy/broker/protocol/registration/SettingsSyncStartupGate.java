@@ -12,15 +12,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides when a new broker group starts accepting clients. Without the cluster settings, it would enforce no
- * permissions and know no namespaces. It therefore stays closed until it has copied the settings from another group, or
- * learns from a group or name server that none exist. It also waits for consumer group settings while another group is
- * serving them. Callable from any thread.
+ * permissions and know no namespaces. It therefore rejects clients until it has copied the settings from another broker
+ * group, or has learned that none exist. It also waits for the consumer groups' settings, as long as another broker
+ * group provides them. Callable from any thread.
  */
 public final class SettingsSyncStartupGate {
 
     private static final Logger log = LoggerFactory.getLogger(SettingsSyncStartupGate.class);
 
-    /** The number of polls (30 seconds) after which a warning tells the operator what is missing. */
+    /**
+     * The number of polls (30 seconds) after which a new broker group that still lacks the cluster settings logs a
+     * warning.
+     */
     static final int POLLS_MAX = 60;
 
     private final ClusterSettingsApplier settings;
@@ -77,7 +80,10 @@ public final class SettingsSyncStartupGate {
         }
     }
 
-    /** Logs a warning if the group stays closed for too long. Call it about twice a second, from one thread. */
+    /**
+     * Logs a warning if this new broker group has rejected clients for too long for lack of the cluster settings. Call
+     * it about twice a second, from one thread.
+     */
     void poll() {
         if (!isOpen() && ++looks == POLLS_MAX) {
             log.warn("{}", reason());
@@ -85,8 +91,8 @@ public final class SettingsSyncStartupGate {
     }
 
     /**
-     * Returns why the group rejects clients and how to fix that. Empty if the group is open or the first 30 seconds
-     * have not passed.
+     * Returns why this new broker group still rejects clients, and how to fix that. Returns empty if it accepts
+     * clients, and during its first 30 seconds.
      */
     public Optional<String> problem() {
         return isOpen() || looks < POLLS_MAX ? Optional.empty() : Optional.of(reason());

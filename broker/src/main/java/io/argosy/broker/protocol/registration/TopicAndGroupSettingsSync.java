@@ -25,7 +25,10 @@ import org.slf4j.LoggerFactory;
 public final class TopicAndGroupSettingsSync {
     private static final Logger log = LoggerFactory.getLogger(TopicAndGroupSettingsSync.class);
 
-    /** The number of polls (10 seconds) after which a new group opens without the settings and copies them later. */
+    /**
+     * The number of polls (10 seconds) after which a new broker group stops waiting for other groups' topic and
+     * consumer group settings. It then accepts clients and copies the settings later.
+     */
     private static final int POLLS_MAX = 20;
 
     private final SettingsSynchronizer own;
@@ -43,7 +46,8 @@ public final class TopicAndGroupSettingsSync {
     /**
      * Creates the synchronizer.
      *
-     * @param copies whether this replica is the leader and the feature level allows copied settings
+     * @param copies whether this replica may propose copied settings: it is the leader, and the feature level allows
+     *     them
      */
     public TopicAndGroupSettingsSync(
             SettingsSynchronizer own,
@@ -59,8 +63,8 @@ public final class TopicAndGroupSettingsSync {
     }
 
     /**
-     * Returns whether a new group can stop waiting: it has another group's settings, or no group provides them.
-     * Callable from any thread.
+     * Returns whether a new broker group can stop waiting for topic and consumer group settings: it has copied them, or
+     * no other broker group provides them. Callable from any thread.
      */
     public boolean isSynced() {
         return asked || addresses().isEmpty();
@@ -72,7 +76,10 @@ public final class TopicAndGroupSettingsSync {
                 .toList();
     }
 
-    /** Polls the next broker group. Call it about twice a second, from one thread. */
+    /**
+     * Asks the next broker group in turn for newer topic and consumer group settings. Call it about twice a second,
+     * from one thread.
+     */
     public void poll() {
         boolean isNew = !asked && own.topics().version() == 0;
         List<String> addresses = copies.getAsBoolean() || isNew ? addresses() : List.of();
@@ -88,10 +95,11 @@ public final class TopicAndGroupSettingsSync {
     }
 
     /**
-     * The progress of copying another group's settings.
+     * The progress of copying another broker group's settings, which arrive in pages.
      *
-     * @param revision the revision reported with the first page; 0 before that
-     * @param topicsVersion the local topics version at that time; a topic created later has missed its settings
+     * @param revision the other group's settings revision, as reported with the first page; 0 before that
+     * @param topicsVersion the version of the local topic list at that time; if it changes, the settings are fetched
+     *     again for the new topics
      * @param next the token of the next page; empty after the last page
      */
     private record SyncProgress(long revision, long topicsVersion, String next) {}
@@ -139,7 +147,10 @@ public final class TopicAndGroupSettingsSync {
                     });
         }
 
-        /** Proposes the page's newer settings. Completes with true once this replica has applied all of them. */
+        /**
+         * Proposes the settings in another broker group's response that are newer than the local ones. Completes with
+         * true once this replica has applied all of them.
+         */
         private CompletableFuture<Boolean> take(ListChangedSettingsResponse page) {
             List<Command> news = new ArrayList<>();
             for (ByteString copy : page.getCopiesList()) {
@@ -148,8 +159,8 @@ public final class TopicAndGroupSettingsSync {
             if (news.isEmpty() || !copies.getAsBoolean()) {
                 return CompletableFuture.completedFuture(news.isEmpty());
             }
-            // Leave out the settings that this group's feature level does not support yet. The page then counts as
-            // incomplete, and is requested again until the level supports them.
+            // Leave out the settings that this broker group's feature level does not support yet. This page of settings
+            // then counts as incomplete, and is requested again until the level supports them.
             boolean complete = !news.removeIf(copy -> !own.isSupported(copy));
             if (news.isEmpty()) {
                 return CompletableFuture.completedFuture(false);

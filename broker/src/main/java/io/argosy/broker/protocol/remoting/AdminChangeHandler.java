@@ -41,10 +41,13 @@ import java.util.function.Consumer;
  */
 record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
 
-    /** The duration of a pause that should not end by itself. */
+    /**
+     * The pause duration for a consumer group that an admin tool disables. It is ten years, so that the pause in effect
+     * lasts until an operator ends it.
+     */
     private static final long ENDLESS_MILLIS = Duration.ofDays(3650).toMillis();
 
-    /** The default number of retries in RocketMQ's clients and tools. */
+    /** The default number of times that RocketMQ's clients and admin tools let a failed message be redelivered. */
     private static final int RETRIES = 16;
 
     // ---- topics ----
@@ -83,7 +86,8 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
     }
 
     /**
-     * Returns the topic type in the attributes. A normal topic accepts all kinds of messages except ordered ones.
+     * Returns the topic type that RocketMQ's topic attributes specify. Every type other than FIFO maps to a normal
+     * topic, which accepts all kinds of messages except ordered ones.
      *
      * @param attributes a comma-separated list, such as {@code +message.type=FIFO}
      */
@@ -107,8 +111,8 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
 
     void deleteTopic(RemotingRequest request) {
         String name = request.text("topic");
-        // Tools delete a group's retry and dead-letter topics, which may never have existed. A Go client would see
-        // "not found" as a timeout.
+        // A missing topic counts as deleted in two cases. Admin tools delete a consumer group's retry and dead-letter
+        // topics, which may never have existed. And a Go client would see "not found" as a timeout.
         boolean mayBeMissing = GoClientQuirks.sent(request.frame)
                 || name.startsWith(ResourceNames.RETRY_PREFIX)
                 || name.startsWith(ResourceNames.DEAD_LETTER_PREFIX);
@@ -119,7 +123,10 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
 
     // ---- consumer groups ----
 
-    /** Creates or configures a consumer group. Tools always send all settings. */
+    /**
+     * Creates or configures a consumer group. RocketMQ's admin tools always send all settings, not only the changed
+     * ones.
+     */
     void group(RemotingRequest request) {
         RemotingJson settings = request.body();
         int retries = (int) settings.number("retryMaxTimes");
@@ -144,8 +151,8 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
     }
 
     /**
-     * Deletes a consumer group. A missing group is not an error, because the dashboard sends this request to each
-     * broker name of the broker group.
+     * Deletes a consumer group. A missing group is not an error, because RocketMQ's dashboard sends this request once
+     * for each broker name under which this broker group appears.
      */
     void deleteGroup(RemotingRequest request) {
         var delete = DeleteGroupRequest.newBuilder().setName(request.text("groupName"));
@@ -153,9 +160,9 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
     }
 
     /**
-     * Resets a consumer group's offsets. Tools send a reset of a whole topic to every replica, and only the leader
-     * applies it, because each reset pauses the consumers for 10 s. Tools send a reset of one queue to a single
-     * replica, which may be a follower.
+     * Resets a consumer group's offsets. Admin tools send the reset of a whole topic to every replica. Only the leader
+     * applies that request, because each reset pauses the consumers for 10 s. The reset of one queue is sent to a
+     * single replica, so it is applied even if that replica is a follower.
      */
     void seek(RemotingRequest request) {
         boolean oneQueue = request.numberOr("queueId", -1) >= 0;
@@ -174,8 +181,9 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
         } else {
             seek.setTimeMillis(millis);
         }
-        // Without isForce, a reset may only move offsets backward. An explicit offset is exempt, because tools never
-        // set isForce with one, and they commit that offset first, so it is never before the group's offset.
+        // Without isForce, a reset by time may only move offsets backward. A reset to an explicit offset is always
+        // applied: admin tools never set isForce for it, and they commit that offset beforehand, so it would never
+        // count as a move backward.
         if (!seek.hasOffset() && request.textOr("isForce", "true").equals("false")) {
             seekBack(request, seek);
         } else {
@@ -183,7 +191,10 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
         }
     }
 
-    /** Resets only the queues whose new offset is before the group's current offset. */
+    /**
+     * Moves the consumer group's offsets backward only: queues in which the requested offset is not below the current
+     * one are left unchanged.
+     */
     private void seekBack(RemotingRequest request, SeekGroupRequest.Builder seek) {
         seek(request, seek.clone().setDryRun(true), would -> {
             List<SoughtQueue> back = would.stream()
@@ -219,18 +230,19 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
         request.done(tools.offsetTable(topic, offsets));
     }
 
-    // ---- shared ----
+    // ---- helper for topic and consumer group changes ----
 
     /**
-     * Calls the admin service, and responds with the error if the call fails.
+     * Calls the admin service, and responds to the remoting request with the error if the call fails.
      *
-     * @param also a further code that counts as success
+     * @param also a status code that counts as success in addition to OK
      */
     private static <Q extends Message, A extends Message> void change(
             RemotingRequest request, MethodDescriptor<Q, A> method, Q question, AdminCode also, Consumer<A> done) {
 
         AdminQueryHandler.callAdmin(request, method, question, answer -> {
-            // Every response of the admin service has this field.
+            // Read the status by field name, which works because every response type of the admin service has a
+            // "status" field.
             var how =
                     (AdminStatus) answer.getField(answer.getDescriptorForType().findFieldByName("status"));
             if (how.getCode() == ADMIN_CODE_OK || how.getCode() == also) {

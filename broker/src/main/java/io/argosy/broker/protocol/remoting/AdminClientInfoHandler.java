@@ -26,8 +26,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Handles the requests of {@code mqadmin} and the dashboard about connected clients. A request for one consumer is
- * forwarded to that consumer, which has a connection to each replica.
+ * Handles the requests of {@code mqadmin} and RocketMQ's dashboard about connected clients. A request about one
+ * consumer is forwarded to that consumer. Any replica can do that, because a consumer is connected to all replicas.
  */
 record AdminClientInfoHandler(
         RemotingClientRegistry clients,
@@ -36,7 +36,7 @@ record AdminClientInfoHandler(
         RemotingAccessControl keys,
         RemotingRequestAuditor audit) {
 
-    // ---- lists ----
+    // ---- requests that list connected clients ----
 
     void consumers(RemotingRequest request) {
         String group = request.text("consumerGroup");
@@ -56,7 +56,10 @@ record AdminClientInfoHandler(
         });
     }
 
-    /** Returns the subscription to a topic as JSON. Tools can show only one filter per topic. */
+    /**
+     * Returns a consumer group's subscription to a topic as JSON. Only the first of the group's filters is included,
+     * because admin tools can show only one per topic.
+     */
     private static String subscription(String topic, List<GroupFilter> filters) {
         GroupFilter filter = filters.stream()
                 .filter(each -> each.getTopic().equals(topic))
@@ -118,9 +121,13 @@ record AdminClientInfoHandler(
         });
     }
 
-    // ---- one consumer ----
+    // ---- requests that are forwarded to one consumer ----
 
-    /** @param group the consumer group, under the name that the consumer uses */
+    /**
+     * A remoting consumer that is connected to this replica.
+     *
+     * @param group the consumer group, under the name that the consumer uses
+     */
     private record Member(RemotingClientSessions sessions, String group) {}
 
     /**
@@ -174,7 +181,10 @@ record AdminClientInfoHandler(
         }
     }
 
-    /** Finds a consumer by its ID in the client list, or by its own client ID. */
+    /**
+     * Finds the connected remoting consumer that the request names. The request may give the consumer's own client ID,
+     * or the longer ID that client listings show, which includes the group.
+     */
     private void find(RemotingRequest request, Consumer<Member> answer) {
         String group = request.text("consumerGroup");
         String id = request.text("clientId");

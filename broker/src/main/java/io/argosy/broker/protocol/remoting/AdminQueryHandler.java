@@ -43,7 +43,7 @@ import java.util.stream.Collectors;
  */
 record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, InstantSource clock) {
 
-    /** The attribute of a topic that names its type. */
+    /** The name of the RocketMQ topic attribute that holds the topic's type, such as FIFO. */
     static final String TYPE = "message.type";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -52,7 +52,10 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
 
     // ---- topics ----
 
-    /** Responds with all topic names, plus a retry topic for each consumer group, by which tools find the groups. */
+    /**
+     * Responds with all topic names. It adds a retry topic name for each consumer group, because RocketMQ's admin tools
+     * discover consumer groups from these names.
+     */
     void topics(RemotingRequest request) {
         listAll(request, false, (topics, groups) -> {
             TreeSet<String> names = new TreeSet<>();
@@ -74,7 +77,10 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
         describeTopic(request, request.text("topic"), answer -> request.done(settings(answer.getTopic())));
     }
 
-    /** Returns the settings of a topic as JSON. The dashboard sends all of them back when one is changed. */
+    /**
+     * Returns the settings of a topic as JSON. RocketMQ's dashboard sends all these settings back when a user changes
+     * one.
+     */
     private static String settings(TopicInfo topic) {
         int permission = switch (topic.getPermission()) {
             case TOPIC_PERMISSION_NONE -> 0;
@@ -136,7 +142,10 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
         });
     }
 
-    /** Returns the settings of a consumer group as JSON. The dashboard sends all of them back when one is changed. */
+    /**
+     * Returns the settings of a consumer group as JSON. RocketMQ's dashboard sends all these settings back when a user
+     * changes one.
+     */
     private static String groupSettings(String name, int attempts, boolean isPaused) {
         return "{\"brokerId\":0,\"consumeBroadcastEnable\":true,\"consumeEnable\":" + !isPaused
                 + ",\"consumeFromMinEnable\":true,\"groupName\":" + RemotingJson.quoted(name)
@@ -152,7 +161,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
         });
     }
 
-    // ---- shared calls ----
+    // ---- calls to the admin service, which the other admin handlers also use ----
 
     static void describeTopic(RemotingRequest request, String topic, Consumer<DescribeTopicResponse> answer) {
         var query = DescribeTopicRequest.newBuilder().setName(topic).setWithUse(true);
@@ -166,7 +175,11 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
         });
     }
 
-    /** @param answer receives an empty response if the group does not exist */
+    /**
+     * Fetches a consumer group's description from the admin service.
+     *
+     * @param answer receives an empty response if the group does not exist
+     */
     static void describeGroup(RemotingRequest request, String group, Consumer<DescribeGroupResponse> answer) {
         var query = DescribeGroupRequest.newBuilder().setName(group).build();
         callAdmin(request, AdminGrpc.getDescribeGroupMethod(), query, answer);
@@ -178,7 +191,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
         listTopics(request, figures, topics -> listGroups(request, figures, groups -> answer.accept(topics, groups)));
     }
 
-    /** Fetches and merges all pages of the topic list, because tools do not support paging. */
+    /** Fetches and merges all pages of the topic list, because RocketMQ's admin tools do not support paging. */
     private static void listTopics(RemotingRequest request, boolean figures, Consumer<ListTopicsResponse> answer) {
         var query = ListTopicsRequest.newBuilder().setFigures(figures);
         var all = ListTopicsResponse.newBuilder();
@@ -226,16 +239,16 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
         request.call(method, request.clientId("tools"), question, TIMEOUT, answer);
     }
 
-    // ---- text ----
+    // ---- JSON formatting ----
 
-    /** Returns offsets by queue in the JSON form that clients and tools parse. */
+    /** Returns the offset of each queue as a JSON table, in the form that RocketMQ's clients and admin tools parse. */
     String offsetTable(String topic, Map<Integer, Long> offsets) {
         String table =
                 RemotingJson.join(offsets.entrySet(), place -> queue(topic, place.getKey()) + ':' + place.getValue());
         return "{\"offsetTable\":{" + table + "}}";
     }
 
-    /** Returns the same offsets as strict JSON with a list, the only form that the C++ client parses. */
+    /** Returns the offset of each queue as a list in strict JSON, the only form that RocketMQ's C++ client parses. */
     String offsetList(String topic, Map<Integer, Long> offsets) {
         return offsets.entrySet().stream()
                 .map(offset ->

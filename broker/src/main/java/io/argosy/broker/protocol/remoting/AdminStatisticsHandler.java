@@ -26,8 +26,9 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Handles the requests of {@code mqadmin} and the dashboard for the statistics of a replica, topic or consumer group.
- * Only the leader counts messages, because tools query each broker name of a route and add up the responses.
+ * Handles the requests of {@code mqadmin} and RocketMQ's dashboard for the statistics of a replica, topic or consumer
+ * group. Only the leader reports message counts, because these tools query all replicas in a route and add up the
+ * responses.
  */
 final class AdminStatisticsHandler {
 
@@ -43,13 +44,14 @@ final class AdminStatisticsHandler {
     }
 
     private MessageRateTracker.CounterHistory sample(String name, long count) {
-        // A follower reports 0, and starts to count when it becomes the leader.
+        // A follower reports 0, because admin tools add up the counts of all replicas. It starts to record samples when
+        // it becomes the leader.
         return leads.getAsBoolean()
                 ? rates.sample(name, count, clock.millis())
                 : new MessageRateTracker().sample(name, 0, clock.millis());
     }
 
-    // ---- replicas ----
+    // ---- statistics of this replica ----
 
     /** Responds with the configuration of this replica in the format of a properties file. */
     void configuration(RemotingRequest request) {
@@ -82,7 +84,8 @@ final class AdminStatisticsHandler {
         Map<String, String> table = new LinkedHashMap<>();
         table.put("brokerVersionDesc", "argosy-" + state.getVersion());
         table.put("role", state.getRole());
-        // The totals are kept per user, because they include only the topics and groups that the user may see.
+        // Track the message totals separately for each user, because they include only the topics and consumer groups
+        // that the user may see.
         traffic(table, sample("in " + request.user, written), "msgPutTotal", "putTps");
         MessageRateTracker.CounterHistory consumed = sample("out " + request.user, done);
         traffic(table, consumed, "msgGetTotal", "getTotalTps", "getTransferredTps", "getTransferedTps");
@@ -125,7 +128,7 @@ final class AdminStatisticsHandler {
                 request, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance(), answer);
     }
 
-    // ---- topics and groups ----
+    // ---- statistics of topics and consumer groups ----
 
     /** Responds with the rate at which a topic receives messages, or a consumer group processes them. */
     void rate(RemotingRequest request) {
@@ -173,14 +176,19 @@ final class AdminStatisticsHandler {
     }
 
     private String progress(GroupQueueInfo queue) {
-        // Tools show the difference from the consumer offset as messages in flight.
+        // Admin tools show pullOffset minus consumerOffset as the number of messages in flight, so include those
+        // messages in pullOffset.
         long pulled = Math.max(queue.getPulledOffset(), done(queue) + queue.getInFlight());
         return tools.queue(queue.getTopic(), queue.getQueueId()) + ":{\"brokerOffset\":" + queue.getMaxOffset()
                 + ",\"consumerOffset\":" + done(queue) + ",\"lastTimestamp\":" + queue.getLastConsumedMillis()
                 + ",\"pullOffset\":" + Math.min(pulled, queue.getMaxOffset()) + '}';
     }
 
-    /** @param topic empty for all topics of the group */
+    /**
+     * Fetches a consumer group's progress in each of its queues.
+     *
+     * @param topic the topic to include; empty for all topics of the group
+     */
     private static void queues(
             RemotingRequest request, String group, String topic, Consumer<List<GroupQueueInfo>> answer) {
         AdminQueryHandler.describeGroup(

@@ -11,12 +11,12 @@ import java.util.zip.InflaterInputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
 
 /**
- * Decompresses message bodies. The body of a remoting producer is stored uncompressed, so that all kinds of clients can
- * read it.
+ * Decompresses message bodies. A message from a remoting producer is stored uncompressed, so that all kinds of clients
+ * can read it.
  */
 final class BodyDecompressor {
 
-    /** The system flag of a compressed body. */
+    /** The bit in a remoting message's system flags that marks a compressed body. */
     static final int COMPRESSED = 1;
 
     private static final int CODEC_SHIFT = 8;
@@ -25,8 +25,8 @@ final class BodyDecompressor {
     private static final int ZSTD = 2;
 
     /**
-     * The maximum decompressed size of a body that a gRPC client compressed. These clients check the size before they
-     * compress.
+     * The size limit for decompressing a message body that a gRPC client compressed. These clients check a body's size
+     * before they compress it.
      */
     static final int INFLATED_BYTES_MAX = 16 << 20;
 
@@ -35,7 +35,7 @@ final class BodyDecompressor {
     /**
      * Decompresses the body of a message that a remoting client sent.
      *
-     * @return at most one byte more than {@code bytesMax}
+     * @return the body, truncated to {@code bytesMax + 1} bytes so that the caller can detect an oversized one
      * @throws IOException if the body is corrupt
      */
     static ByteString decompress(ByteString body, int systemFlag, int bytesMax) throws IOException {

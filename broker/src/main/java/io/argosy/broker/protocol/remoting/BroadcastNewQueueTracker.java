@@ -10,21 +10,24 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * The queues that were added while one broadcast consumer was connected, and that it has not pulled yet. Such a consumer
- * stores its own offsets, and by default starts a queue at the maximum offset that the broker reports. For an added
- * queue the broker reports the minimum offset instead, so that the consumer does not skip the messages that arrived
- * before its route refresh. Thread-safe.
+ * Tracks the queues that were added to a topic while one broadcast consumer was connected, and that the consumer has
+ * not pulled yet. A broadcast consumer stores its own offsets, and by default starts a queue at the maximum offset that
+ * the broker reports. For an added queue, the broker reports the minimum offset instead. The consumer then also gets
+ * the messages that arrived before it noticed the queue. Thread-safe.
  */
 final class BroadcastNewQueueTracker {
 
     /**
-     * How long an added queue is tracked: ten route refreshes of the client. If the consumer has not pulled the queue
-     * on this connection by then, it pulls the queue from another replica.
+     * How long a newly added queue is tracked, which is ten times the interval at which clients refresh their routes. A
+     * consumer that has not pulled the queue on this connection by then is assumed to pull it from another replica.
      */
     static final Duration RETENTION = Duration.ofMinutes(5);
 
     private static final class Topic {
-        /** The queues below this ID are not new to the consumer. */
+        /**
+         * The number of the topic's queues that the consumer already knows. Queues with this ID or higher count as
+         * newly added.
+         */
         int knownCount;
 
         int currentCount;
@@ -39,14 +42,21 @@ final class BroadcastNewQueueTracker {
 
     private final InstantSource clock;
 
-    /** Guarded by this, because heartbeats and pulls are handled on different threads. */
+    /**
+     * The tracking state of each subscribed topic. Guarded by this, because heartbeats and pulls are handled on
+     * different threads.
+     */
     private final Map<String, Topic> topics = new HashMap<>();
 
     BroadcastNewQueueTracker(InstantSource clock) {
         this.clock = clock;
     }
 
-    /** @param queueCount returns the number of queues of a topic in this broker group; 0 if it has none */
+    /**
+     * Updates the tracked topics and their queue counts on a consumer's heartbeat.
+     *
+     * @param queueCount returns the number of queues of a topic in this broker group; 0 if it has none
+     */
     synchronized void heartbeat(ConsumerMode mode, Set<String> subscribed, ToIntFunction<String> queueCount) {
         Set<String> tracked = mode.getBroadcasting() && ConsumerModeCodec.startsAtEnd(mode) ? subscribed : Set.of();
         topics.keySet().retainAll(tracked);

@@ -18,6 +18,9 @@ public interface BrokerApi
                 TopicCreator,
                 DeadLetterWriteApi {
 
-    /** The queue ID in the result of a send if the leader is too old to report it. */
+    /**
+     * The placeholder queue ID in a send result, used if the leader runs an older version that does not report the
+     * queue.
+     */
     int UNKNOWN_QUEUE = -1;
 }

@@ -28,7 +28,7 @@ final class CachingRouteSource implements RouteSource {
     public List<BrokerGroup> ownGroups() {
         Cached known = cached;
         long nowMillis = clock.millis();
-        // The age is negative after the clock was set back.
+        // Use the absolute age of the cached value, because the age is negative after the clock was set back.
         if (known.groups.isEmpty() || Math.abs(nowMillis - known.atMillis) > AGE_MILLIS_MAX) {
             known = new Cached(source.ownGroups(), nowMillis);
             cached = known;

@@ -4,10 +4,14 @@ import io.argosy.proto.v1.ConsumerMode;
 import io.argosy.server.remoting.RemotingJson;
 import java.util.List;
 
-/** Converts a consumer's message model, type and starting position from heartbeats, and to the JSON of admin tools. */
+/**
+ * Parses a remoting consumer's mode from its heartbeat, and formats the mode as JSON for admin tools. The mode says
+ * whether the consumer broadcasts, whether it pulls, and where it starts in a queue.
+ */
 final class ConsumerModeCodec {
 
-    // Java and Go clients send the names. The C++ client sends positions in these lists.
+    // The values of RocketMQ's enums, in declaration order. Java and Go clients send a value's name, and the C++ client
+    // sends its index.
     private static final List<String> MODELS = List.of("BROADCASTING", "CLUSTERING");
     private static final List<String> TYPES = List.of("CONSUME_ACTIVELY", "CONSUME_PASSIVELY");
     private static final List<String> START_POSITIONS = List.of(
@@ -20,7 +24,11 @@ final class ConsumerModeCodec {
 
     private ConsumerModeCodec() {}
 
-    /** @param consumer an element of a heartbeat's {@code consumerDataSet} */
+    /**
+     * Parses a consumer's mode from its heartbeat.
+     *
+     * @param consumer an element of the heartbeat's {@code consumerDataSet}
+     */
     static ConsumerMode parse(RemotingJson consumer) {
         return ConsumerMode.newBuilder()
                 .setBroadcasting(constant(consumer, "messageModel", MODELS).equals(MODELS.get(0)))
@@ -31,11 +39,15 @@ final class ConsumerModeCodec {
 
     /** Returns whether the consumer starts at the maximum offset of a queue in which it has no offset. */
     static boolean startsAtEnd(ConsumerMode mode) {
-        // Clients treat the three deprecated positions like CONSUME_FROM_LAST_OFFSET.
+        // The first four start positions are CONSUME_FROM_LAST_OFFSET and three deprecated ones that clients treat the
+        // same way.
         return START_POSITIONS.subList(0, 4).contains(mode.getStartPosition());
     }
 
-    /** Returns an empty string for a missing or unknown value. */
+    /**
+     * Returns the enum name in a heartbeat field, which may hold the name or its index. Returns an empty string for a
+     * missing or unknown value.
+     */
     private static String constant(RemotingJson consumer, String field, List<String> names) {
         String value = consumer.text(field).orElse("");
         for (int i = 0; i < names.size(); i++) {
@@ -46,7 +58,10 @@ final class ConsumerModeCodec {
         return "";
     }
 
-    /** Returns three members of a JSON object. Tools require all of them, so an unknown one has RocketMQ's default. */
+    /**
+     * Formats a consumer's start position, type and message model as JSON members, without the enclosing braces. Admin
+     * tools require all three, so an unknown value is replaced by RocketMQ's default.
+     */
     static String json(ConsumerMode mode) {
         String start = mode.getStartPosition().isEmpty() ? START_POSITIONS.get(0) : mode.getStartPosition();
         return "\"consumeFromWhere\":" + RemotingJson.quoted(start)

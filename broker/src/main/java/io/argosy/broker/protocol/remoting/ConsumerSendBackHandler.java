@@ -32,17 +32,21 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** The default number of retries in RocketMQ's clients. */
+    /** The default number of times that RocketMQ's clients let a failed message be redelivered. */
     private static final int RETRIES = 16;
 
-    /** The delay level of the first retry. */
+    /**
+     * The RocketMQ delay level (an index into a fixed list of delays) for the first retry of a failed message. Level 3
+     * is 10 seconds.
+     */
     private static final int FIRST_LEVEL = 3;
 
     void sendBack(RemotingRequest request) {
         String group = request.text("group");
         long position = request.number("offset");
-        // Prefer the position to the request's originTopic, which is unreliable: the client reads it from the message
-        // after the application's listener, which may change it, has run.
+        // If the message's encoded position marks it as a retry, use the group's retry topic. The request's originTopic
+        // is unreliable, because the client reads it from the message after the application's listener may have changed
+        // it.
         String named = MessageQueuePosition.decode(position).retry()
                 ? ResourceNames.RETRY_PREFIX + group
                 : request.textOr("originTopic", "");
@@ -65,9 +69,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     }
 
     /**
-     * Returns whether the stored message is the one that the consumer failed to process. If the position does not
-     * include the topic, the lookup uses the topic in the request. It then finds a different message if the
-     * application's listener has changed that topic.
+     * Returns whether the message that was read is the one that the consumer failed to process. It can be another one
+     * if the encoded position names no topic: the lookup then uses the topic in the request, which the application may
+     * have changed.
      */
     private static boolean isRequested(
             RemotingRequest request, long position, MessageQueuePosition place, Message read) {
@@ -83,8 +87,8 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
 
     /**
      * Handles a failed message that a consumer has itself sent to its retry topic: if the message has no attempts left,
-     * stores it in the dead-letter queue instead. Orderly Java consumers always retry in this way, and concurrent
-     * consumers do so if their send-back request fails.
+     * stores it in the dead-letter queue instead. Java consumers that process in order always retry in this way. Other
+     * consumers do so if their request to return the message fails.
      *
      * @return whether the request is handled; if not, the message is stored like any other
      */
@@ -103,9 +107,10 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     }
 
     /**
-     * Returns how many delivery attempts of the message have failed. Orderly Java consumers before 5.1.1 do not count
-     * the attempt that has just failed, so 1 is added for them. The delay level identifies these consumers, because all
-     * versions compute it from the count before that attempt.
+     * Returns how many delivery attempts have failed for a message that a consumer has sent to its retry topic. Before
+     * 5.1.1, Java consumers that process in order leave the latest failure out of the message's retry count, so 1 is
+     * added for them. The message's delay level reveals such a consumer, because all versions derive the level from the
+     * count without the latest failure.
      */
     private static long failedAttempts(RemotingMessageCodec.SentMessage copy) {
         long count = copy.reconsumeTimes();
@@ -147,10 +152,11 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     }
 
     /**
-     * Records the queue and offset at which the message was first read, unless it was read from a retry topic. Also
-     * removes the property that names the topic of an earlier failure, which a message can still have if an application
-     * has sent it on. A dead-letter message keeps that property, because applications use it to resend the message to
-     * that topic.
+     * Records a failed message's original topic, queue and offset in the copy that will be retried. A message that was
+     * read from a retry topic already has them.
+     *
+     * <p>A message that an application has republished may still name the topic of an earlier failure, which is
+     * replaced. A message from a dead-letter queue keeps that topic, because applications use it to resend the message.
      */
     private static ClassicPart withOrigin(ClassicPart part, OffsetMessageIds.Location location) {
         if (location.place().retry()) {
@@ -178,7 +184,8 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     private Message copy(Message message, String topic, ClassicPart.Builder part, long delayMillis) {
         Message.Builder copy = Message.newBuilder();
         message.getUserPropertiesMap().forEach((name, value) -> {
-            // A message that was read from a dead-letter queue has properties that a send must not have.
+            // A send must not have certain properties, such as those of a message read from a dead-letter queue. Keep
+            // these among the remoting-only attributes instead.
             if (MessageAttributeRules.property(name, value).isEmpty()) {
                 copy.putUserProperties(name, value);
             } else {
@@ -211,7 +218,8 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         ClassicPart part = RemotingMessageProperties.of(message);
         String origin = RemotingMessageProperties.property(message, RemotingProperties.RETRY_TOPIC)
                 .orElse(topic);
-        // A client that sent the copy itself parses the response like the response to a send.
+        // Include the fields of a send response, because a client that sent the failed message to its retry topic
+        // itself expects them.
         String offsetId = ids.ofPending(request, 0).text();
         Map<String, String> fields = Map.of("msgId", offsetId, "queueId", "0", "queueOffset", "0");
         QueueName source = new QueueName(topic, part.getOriginQueueId());
@@ -231,7 +239,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      * The retry settings that an operator configured for a consumer group.
      *
      * @param retries the maximum number of retries; empty if each client decides
-     * @param delays the delays in milliseconds; empty for the delay levels of the protocol
+     * @param delays the delay before each retry in milliseconds; empty to use RocketMQ's standard delays
      */
     record GroupRetrySettings(Optional<Integer> retries, List<Long> delays) {
 

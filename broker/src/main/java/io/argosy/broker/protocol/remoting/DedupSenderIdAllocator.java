@@ -23,7 +23,11 @@ final class DedupSenderIdAllocator {
      */
     private Set<Integer> ids = new HashSet<>();
 
-    /** @param first a random initial sender ID, so that other processes use other sender IDs */
+    /**
+     * Creates the allocator.
+     *
+     * @param first the initial sender ID, which is random so that different broker processes use different sender IDs
+     */
     DedupSenderIdAllocator(long first) {
         newest = first;
         shared = first;

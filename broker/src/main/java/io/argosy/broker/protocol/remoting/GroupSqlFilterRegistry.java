@@ -9,15 +9,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The SQL filters of the consumer groups that have a member on this replica, for pulls that arrive on a new connection
- * before its first heartbeat. The subscriptions belong to the members' sessions, which {@link SessionMemoryBudget} charges
- * for them. Thread-safe.
+ * The SQL filters of the consumer groups that have a member on this replica. They are used for a pull that arrives on a
+ * new connection before the heartbeat that carries its filter. The memory of the filters is accounted to the members'
+ * sessions by {@link SessionMemoryBudget}. Thread-safe.
  */
 final class GroupSqlFilterRegistry {
 
     private record Member(Object session, Subscription subscription) {}
 
-    /** The members by full consumer group name. Each list is non-empty and ends with the latest subscription. */
+    /**
+     * The members of each consumer group, by the group's full name. Each list is non-empty, and its last member is the
+     * one that subscribed most recently.
+     */
     private final Map<String, List<Member>> members = new HashMap<>();
 
     /** Records a subscription that the leader has authorized. */
@@ -33,7 +36,10 @@ final class GroupSqlFilterRegistry {
         });
     }
 
-    /** Returns the SQL filter in the group's most recent subscription. Clients check tag filters themselves. */
+    /**
+     * Returns the SQL filter for the topic in the consumer group's most recent subscription. Tag filters are not
+     * returned, because clients apply those themselves.
+     */
     synchronized Optional<RawFilterExpression> find(String group, String topic) {
         return Optional.ofNullable(members.get(group))
                 .flatMap(all -> RemotingClientSessions.filter(all.get(all.size() - 1).subscription, topic))

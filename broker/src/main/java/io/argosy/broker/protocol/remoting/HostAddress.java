@@ -5,13 +5,16 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 
 /**
- * An IP address and a port, as messages and offset IDs contain them.
+ * An IP address and a port, in the binary form used in remoting messages and their IDs.
  *
- * @param bytes the address (4 or 16), then the port (4)
+ * @param bytes the address (4 or 16 bytes), followed by the port (4 bytes)
  */
 record HostAddress(ByteString bytes) {
 
-    /** {@code 0.0.0.0:0}, for an address that the client cannot decode. Offset IDs of earlier versions have it, too. */
+    /**
+     * The placeholder {@code 0.0.0.0:0}, used when the client could not decode the real address. Message IDs issued by
+     * earlier versions also contain it.
+     */
     static final HostAddress NONE = ofIpv4(0);
 
     static HostAddress of(InetAddress address, int port) {
@@ -22,7 +25,11 @@ record HostAddress(ByteString bytes) {
                 .flip()));
     }
 
-    /** @param addressAndPort the address in the upper half */
+    /**
+     * Creates an IPv4 address with a port.
+     *
+     * @param addressAndPort the IPv4 address in the upper 32 bits, and the port in the lower 32 bits
+     */
     static HostAddress ofIpv4(long addressAndPort) {
         return new HostAddress(ByteString.copyFrom(
                 ByteBuffer.allocate(Long.BYTES).putLong(addressAndPort).flip()));

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 @FunctionalInterface
 public interface HostResolver {
 
-    /** The resolver of the operating system, on a new thread for each lookup: callers must cache the result. */
+    /** The operating system's resolver. It starts a new thread for each lookup, so callers must cache the result. */
     HostResolver SYSTEM = host -> CompletableFuture.supplyAsync(() -> lookUp(host), task -> {
         DaemonThreads.named("host-resolver").newThread(task).start();
     });

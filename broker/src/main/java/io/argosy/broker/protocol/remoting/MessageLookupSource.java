@@ -17,9 +17,10 @@ public interface MessageLookupSource {
     record Query(String topic, String id, String key, long fromMillis, long toMillis, int max) {}
 
     /**
-     * Returns a finder whose searches count toward the caller's quotas and wait in the caller's own queue.
+     * Returns a view of this source for one caller. Its searches count toward that caller's quotas, and are queued
+     * separately from those of other callers.
      *
-     * @param user empty for a client without a valid key
+     * @param user the caller's user; empty for a client without a valid access key
      * @param address the address of the client, as {@code host:port}
      */
     default MessageLookupSource forCaller(String user, String address) {
@@ -35,7 +36,8 @@ public interface MessageLookupSource {
     void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed);
 
     /**
-     * Looks up the message at an offset, with the same callbacks as {@link #find}.
+     * Looks up the message at a queue offset without blocking. Calls either {@code answer} with the result or
+     * {@code failed} with a reason, on any thread.
      *
      * @param topic the full name of the topic
      */

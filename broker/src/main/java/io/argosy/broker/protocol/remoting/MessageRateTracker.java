@@ -7,9 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Computes rates and sums from message totals. Brokers keep only totals, but tools want rates, and the dashboard asks
- * once a minute. Each query therefore records a sample and gets the growth since earlier samples; the first query gets
- * 0. Thread-safe.
+ * Derives message rates from running totals. Brokers keep only totals, but RocketMQ's admin tools ask for rates; its
+ * dashboard does so once a minute. Each query therefore records a sample of the total and gets the growth since earlier
+ * samples. The first query gets 0. Thread-safe.
  */
 final class MessageRateTracker {
 
@@ -24,12 +24,15 @@ final class MessageRateTracker {
     /** The number of hourly samples, enough to reach back to the start of yesterday. */
     private static final int HOURS_MAX = 50;
 
-    /** The minimum interval over which a rate is computed, because tools query several times in a row. */
+    /**
+     * The minimum interval over which a rate is computed. Admin tools query several times in quick succession, which
+     * would otherwise give meaningless rates.
+     */
     private static final long INTERVAL_MILLIS = Duration.ofSeconds(10).toMillis();
 
     private record Sample(long millis, long count) {}
 
-    /** Guarded by itself. */
+    /** The history of each counter by name, least recently queried first. Guarded by itself. */
     private final Map<String, CounterHistory> counts = new LinkedHashMap<>(16, 0.75f, true);
 
     /** Records the current value of the named counter, and returns its history. */
@@ -48,7 +51,7 @@ final class MessageRateTracker {
         }
     }
 
-    /** The history of one counter. */
+    /** The recent samples of one message counter, from which its rate and its earlier values are derived. */
     static final class CounterHistory {
 
         /** The first sample of each hour. */
@@ -57,8 +60,8 @@ final class MessageRateTracker {
         private Sample newest;
 
         /**
-         * The earlier sample against which the rate is computed. {@code next} takes its place once {@code next} is old
-         * enough.
+         * The older sample from which the rate is computed. The sample in {@code next} replaces it once that sample is
+         * ten seconds old.
          */
         private Sample before;
 

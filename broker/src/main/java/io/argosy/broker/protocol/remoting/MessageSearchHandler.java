@@ -19,9 +19,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Handles message lookups by key, by message ID and by offset ID.
+ * Handles remoting clients' message lookups: by key, by producer-generated message ID, and by offset ID (a
+ * broker-generated ID that encodes where the message is stored).
  *
- * @param leads whether this replica is the leader; clients query all replicas and merge the responses
+ * @param leads whether this replica is the leader; only the leader searches, because clients query all replicas and
+ *     merge the responses
  */
 record MessageSearchHandler(
         MessageLookupSource finder,
@@ -44,8 +46,9 @@ record MessageSearchHandler(
             find(request, topic, "", key);
             return;
         }
-        // Treat the key as an offset ID only if it points into the requested topic in this broker group, because
-        // clients send the same request to every broker group of the topic.
+        // The key may be an offset ID, which encodes a storage location. Use that location only if it is in the
+        // requested topic in this broker group, because clients send the same request to every broker group of the
+        // topic.
         Optional<OffsetMessageIds.Location> location =
                 locate(request, key).filter(at -> request.full(at.topic()).equals(request.full(topic)));
         if (location.isEmpty()) {
@@ -64,19 +67,23 @@ record MessageSearchHandler(
     }
 
     /**
-     * Returns the location that an offset ID identifies; empty if the text is not an offset ID of this broker group.
+     * Decodes the topic, queue and offset from a broker-generated message ID (offset ID). Returns empty if the text is
+     * not such an ID of this broker group.
      */
     Optional<OffsetMessageIds.Location> locate(RemotingRequest request, String offsetId) {
         return OffsetMessageIds.Id.parse(offsetId).flatMap(id -> ids.locate(request, id, request.textOr("topic", "")));
     }
 
-    /** Encodes a found message for a consumer. */
+    /** Encodes a message that a lookup has found in the format that remoting consumers read. */
     ByteString encode(RemotingRequest request, String topic, Message message) {
         return RemotingMessageCodec.read(
                 ResponseDecompressor.inflateOne(message), topic, ids.of(request, topic, message));
     }
 
-    /** Responds with the message at the position of an offset ID. Clients before 5.x name no topic. */
+    /**
+     * Responds with the message at the storage position that the client took from a broker-generated message ID.
+     * Clients before 5.x do not name the topic in this request.
+     */
     void byOffsetId(RemotingRequest request) {
         String named = request.textOr("topic", "");
         ids.locate(request, request.number("offset"), named)
@@ -119,7 +126,11 @@ record MessageSearchHandler(
         finderOf(request).find(query, audited(request, topic, found -> answer(request, topic, found)), request::fail);
     }
 
-    /** @param answer receives one message or none, on any thread */
+    /**
+     * Looks up the message at a queue offset, after checking that the user may read the topic.
+     *
+     * @param answer receives one message or none, on any thread
+     */
     void at(RemotingRequest request, String topic, MessageQueuePosition position, Consumer<List<Message>> answer) {
         String full = readable(request, topic);
         finderOf(request)
@@ -131,11 +142,11 @@ record MessageSearchHandler(
     }
 
     /**
-     * Responds with the messages that were found.
+     * Responds with the messages that a lookup has found.
      *
-     * @param asked the offset ID that the client searched for, if any. Clients discard a result whose message ID
-     *     differs from it, and they use the offset ID as the message ID only if the message has no producer-generated
-     *     ID
+     * @param asked the broker-generated ID (offset ID) that the client searched for, if any. The producer-generated ID
+     *     is then omitted from the results, because the client would compare that ID with its query and discard the
+     *     results
      */
     private void answer(
             RemotingRequest request, String topic, List<Message> messages, Optional<OffsetMessageIds.Id> asked) {

@@ -43,10 +43,16 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     private static final int TOPIC_SHIFT = QUEUE_BITS + OFFSET_BITS;
     private static final long WITH_TOPIC = 1L << 62;
 
-    /** An offset ID: the store host and the position. */
+    /**
+     * A broker-generated message ID (offset ID): the broker's address and a number that encodes where the message is
+     * stored.
+     */
     record Id(HostAddress host, long position) {
 
-        /** Parses an offset ID; empty if the text has another form. A producer-generated ID may also parse. */
+        /**
+         * Parses the hex text of a broker-generated message ID; empty if the text has another form. A
+         * producer-generated message ID can have the same form, and then parses too.
+         */
         static Optional<Id> parse(String text) {
             if (!TEXT.matcher(text).matches()) {
                 return Optional.empty();
@@ -69,13 +75,16 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      */
     record Location(String topic, MessageQueuePosition place) {}
 
-    // ---- creating ----
+    // ---- creating message IDs ----
 
     private HostAddress host(RemotingRequest request) {
         return host(request.connection, supportsIpv6Hosts(request.frame.language(), request.frame.version()));
     }
 
-    /** Returns the advertised address if the client can use it, and otherwise the local address of its connection. */
+    /**
+     * Returns the broker address to put into a message ID. This is the advertised address if the client supports its IP
+     * version, and otherwise the local address of the client's connection.
+     */
     private HostAddress host(RemotingConnection connection, boolean supportsIpv6) {
         Predicate<HostAddress> usable = address -> supportsIpv6 || !address.isIpv6();
         return storeHost
@@ -100,8 +109,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     }
 
     /**
-     * The ID of a message that was just sent, unless it is a half message. The leader reports the topic number, because
-     * this replica may not yet know a topic that the message has created.
+     * Returns the ID for a message that was just sent, other than a transactional one. The ID's topic number comes from
+     * the leader's response, because this replica may not yet know a topic that the send has auto-created.
      */
     Id ofSent(RemotingRequest request, String topic, int queueId, MessageResult sent) {
         if (sent.recallHandle().isPresent()) {
@@ -112,27 +121,34 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
         return new Id(host(request), issuedPosition(sent.topicNumber(), place));
     }
 
-    /** Returns the offset ID of a delayed or half message. A lookup of this ID finds nothing. */
+    /**
+     * Returns the ID for a delayed or uncommitted transactional message. Such a message has no queue offset yet, so a
+     * lookup of this ID finds nothing.
+     */
     Id ofPending(RemotingRequest request, long ticket) {
         return new Id(host(request), issuedPosition(ticket));
     }
 
-    /** The ID of a half message in a transaction status check, in a form that every client can decode. */
+    /**
+     * Returns the ID that a transaction status check gives for the uncommitted message. It contains no IPv6 address, so
+     * that every client can decode it.
+     */
     Id ofChecked(RemotingConnection producer, long ticket) {
         return new Id(host(producer, false), issuedPosition(ticket));
     }
 
     /**
-     * Returns the position to put into the offset ID of a queued message. During a rolling upgrade, the position omits
-     * the topic number, because a client may send the ID to an older replica that cannot decode one.
+     * Returns the number that encodes a message's topic, queue and offset in its message ID. During a rolling upgrade
+     * the topic is left out, because a client may send the ID to an older replica that cannot decode that layout.
      */
     long issuedPosition(int topicNumber, MessageQueuePosition place) {
         return topics.areEnabled() ? position(topicNumber, place) : place.encode();
     }
 
     /**
-     * Returns the position to put into the offset ID of a delayed or half message, given the message's internal ID
-     * (ticket). During a rolling upgrade it is the plain ticket, because older replicas do not expect the marker bits.
+     * Returns the number that identifies a delayed or uncommitted transactional message in its message ID: its internal
+     * ID ({@code ticket}) plus marker bits. During a rolling upgrade the marker bits are left out, because older
+     * replicas do not expect them.
      */
     long issuedPosition(long ticket) {
         return topics.areEnabled() ? EndTransactionHandler.pendingPosition(ticket) : ticket;
@@ -150,17 +166,21 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
                 : place.encode();
     }
 
-    // ---- resolving ----
+    // ---- resolving message IDs to stored messages ----
 
-    /** Whether the position identifies its message without the name of a topic. */
+    /**
+     * Returns whether the position number from a message ID identifies the message by itself, so that the request need
+     * not name a topic.
+     */
     static boolean isComplete(long position) {
         return position >>> TOPIC_SHIFT > WITH_TOPIC >>> TOPIC_SHIFT;
     }
 
     /**
-     * Returns the location that a position identifies; empty if it cannot identify a message in this broker group.
+     * Decodes the position number from a message ID into topic, queue and offset. Returns empty if it cannot identify a
+     * message in this broker group.
      *
-     * @param named the topic for a position that has none; empty if the request names no topic
+     * @param named the topic that the request names, used if the number encodes none; may be empty
      */
     Optional<Location> locate(RemotingRequest request, long position, String named) {
         if (!isComplete(position)) {
@@ -184,8 +204,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     }
 
     /**
-     * Returns the location that an offset ID identifies. An offset ID without a topic number looks like a
-     * producer-generated message ID, so it is accepted only if its host is an address of this broker group or is unset.
+     * Decodes a broker-generated message ID into topic, queue and offset. An ID that encodes no topic looks like a
+     * producer-generated ID, so it is accepted only if the address in it belongs to this broker group or is unset.
      */
     Optional<Location> locate(RemotingRequest request, Id id, String named) {
         boolean isOurs = isComplete(id.position)

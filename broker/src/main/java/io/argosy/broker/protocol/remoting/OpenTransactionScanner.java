@@ -26,14 +26,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the remoting producer groups that have open transactions. It reads the state and the log, which every replica
- * has, because the replica that received a half message may be gone when the transaction status is checked.
+ * Finds the remoting producer groups that have open transactions. It reads the replicated state and log instead of
+ * remembering sends, because the replica that received a transactional message may be gone when the producer must be
+ * asked for the outcome.
  */
 public final class OpenTransactionScanner {
 
     private static final Logger log = LoggerFactory.getLogger(OpenTransactionScanner.class);
 
-    /** The pause between two scans, as a multiple of the duration of the last scan. */
+    /** The pause between two scans for open transactions, as a multiple of the duration of the last scan. */
     private static final int PAUSE_FACTOR = 20;
 
     private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
@@ -61,17 +62,19 @@ public final class OpenTransactionScanner {
     private volatile long nextNanos;
     private volatile Map<String, Set<String>> open = Map.of();
 
-    // The next two fields track the current pass over all half messages, which may take several scans. Only the thread
-    // that has set `scanning` uses them.
+    // The progress of the current pass over all open transactions, which may take several scans: the results so far and
+    // the next position. Only the thread that has set `scanning` uses these two fields.
     private final Map<String, Set<String>> foundInPass = new HashMap<>();
     private PendingMessageTable.DueTicket next = FIRST;
 
     /**
+     * Creates the scanner.
+     *
      * @param background the executor that runs the scans; it may reject a task
-     * @param clock the clock for the age of half messages
+     * @param clock the clock for the age of transactions
      * @param nanoClock the monotonic clock for the pause between two scans
-     * @param ageMillisMin the age at which a half message gets its first status check
-     * @param rowsMax the row budget of one scan; normally {@link #ROWS_MAX}
+     * @param ageMillisMin the age at which a transaction gets its first status check
+     * @param rowsMax the maximum number of state store rows per scan; normally {@link #ROWS_MAX}
      */
     public OpenTransactionScanner(
             PendingMessageTable waiting,
@@ -133,8 +136,8 @@ public final class OpenTransactionScanner {
     }
 
     /**
-     * Reads the next half messages, up to the row limit of one scan. Returns whether all half messages have now been
-     * visited.
+     * Reads the next open transactions from the state store, up to the row limit of one scan. Returns whether all open
+     * transactions have now been visited.
      */
     private boolean continueScan(long toMillis) {
         int[] rows = {0};

@@ -7,9 +7,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The offset commits of Go clients that are still being replicated. After an offset reset, such a client commits the
- * new offset and immediately reads it back. If that query overtook the commit, it would undo the reset. Queries of
- * other clients do not wait, because the C++ client skips its backlog when a query takes too long. Thread-safe.
+ * Tracks the offset commits of Go clients that are still being replicated, so that offset queries can wait for them.
+ * After an offset reset, a Go client commits the new offset and immediately reads it back. If that query overtook the
+ * commit, it would undo the reset. Queries of other clients do not wait, because the C++ client skips its backlog when
+ * a query takes too long. Thread-safe.
  */
 final class PendingOffsetCommits {
 
@@ -26,7 +27,7 @@ final class PendingOffsetCommits {
 
     private final Map<Key, RemotingRequest> latest = new ConcurrentHashMap<>();
 
-    /** Records a commit until it has succeeded or failed. */
+    /** Tracks a Go client's offset commit until it has succeeded or failed. Commits of other clients are ignored. */
     void add(RemotingRequest commit) {
         if (GoClientQuirks.sent(commit.frame)) {
             Key key = Key.of(commit);
@@ -35,7 +36,10 @@ final class PendingOffsetCommits {
         }
     }
 
-    /** Runs the action after the last commit that the connection of the query has sent for the same queue. */
+    /**
+     * Runs the action for an offset query once the latest offset commit for the same connection and queue has finished;
+     * immediately if none is in flight.
+     */
     void afterCommit(RemotingRequest query, Runnable action) {
         RemotingRequest commit = latest.get(Key.of(query));
         if (commit == null) {

@@ -8,19 +8,23 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * {@code createTopic} of an application. It sends the same request as {@code mqadmin updateTopic}, but usually has no
- * operator permissions. Such a caller may create a topic if its first message would create the topic too.
+ * Handles an application's {@code createTopic} call. The client sends the same request as {@code mqadmin updateTopic},
+ * but usually lacks admin permissions. Such a caller may still create the topic if sending a message would auto-create
+ * it anyway.
  */
 final class ProducerCreateTopicHandler {
 
-    /** The timeout of the creation, which is shorter than the client's timeout of 6 s. */
+    /** The timeout for creating the topic, which is shorter than the client's request timeout of 6 s. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private static final int READ_WRITE = 6;
 
     private ProducerCreateTopicHandler() {}
 
-    /** Returns a command that runs the operator's command, and falls back if the caller lacks the permission for it. */
+    /**
+     * Returns a handler that first runs a create-topic request as an admin request. If the caller lacks the permission
+     * for that, the handler tries to create the topic under the rules for producers.
+     */
     static Consumer<RemotingRequest> orAsProducer(Consumer<RemotingRequest> asOperator) {
         return request -> {
             long queues = request.numberOr("writeQueueNums", 0);

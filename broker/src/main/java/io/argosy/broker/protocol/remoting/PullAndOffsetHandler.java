@@ -46,7 +46,10 @@ final class PullAndOffsetHandler {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** The C++ client waits for 5 s, and then starts at the end of the queue, so the failure must reach it earlier. */
+    /**
+     * The timeout for looking up a committed offset. An error must reach the C++ client within 5 s, or that client
+     * starts at the end of the queue and skips its backlog.
+     */
     private static final Duration OFFSET_QUERY_TIMEOUT = Duration.ofSeconds(4);
 
     /** The longest time that a pull may wait for messages. Clients ask for 15 s. */
@@ -57,18 +60,30 @@ final class PullAndOffsetHandler {
     private static final int MAY_WAIT = 2;
     private static final int HAS_SUBSCRIPTION = 4;
 
-    /** The delay of the empty response for a topic that does not exist yet. Consumers pull again immediately. */
+    /**
+     * How long the empty response is delayed when a consumer pulls from a topic that does not exist yet. Without the
+     * delay, consumers would poll in a tight loop.
+     */
     private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The delay for a retry topic that does not exist yet. A retried message is delayed for longer anyway. */
+    /**
+     * How long the empty response is delayed when a consumer pulls from a retry topic that does not exist yet. This
+     * adds no latency, because a retried message is delayed for longer anyway.
+     */
     private static final long NO_RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** The delay of a redirect, which prevents a tight polling loop while no replica knows the filter. */
+    /**
+     * How long a pull is delayed before it is redirected to another replica because this one does not know the
+     * consumer's filter. The delay prevents a tight loop while no replica knows it.
+     */
     private static final long REDIRECT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final String SQL = "SQL92";
 
-    /** The consumer group for a lookup whose request names none. It commits no offsets. */
+    /**
+     * The consumer group name that is used to read a message for a request that names no group. No offsets are
+     * committed for it.
+     */
     static final String TOOLS = "TOOLS_CONSUMER";
 
     private final int self;
@@ -126,7 +141,10 @@ final class PullAndOffsetHandler {
         read(request, pull, wait.plusSeconds(10), result -> pulled(request, topic, offset, result));
     }
 
-    /** Pulls messages. A rejection becomes a result with an error. */
+    /**
+     * Pulls messages through the broker API. If the API rejects the pull, the action gets an empty result that carries
+     * the error.
+     */
     private static void read(RemotingRequest request, PullRequest pull, Duration timeout, Consumer<PullResult> action) {
         Consumer<BrokerError> onError =
                 error -> action.accept(PullResult.empty(error.code(), error.text(), pull.offset()));
@@ -134,9 +152,9 @@ final class PullAndOffsetHandler {
     }
 
     /**
-     * Returns whether the filter of a pull is unknown until the next heartbeat on its connection. A Go push consumer
-     * labels every pull as a tag filter, and cannot evaluate an SQL filter itself. Its pull is redirected to another
-     * replica, which has normally received a heartbeat.
+     * Returns whether a Go client's pull cannot be served until a heartbeat on its connection supplies the filter. A Go
+     * push consumer labels every pull as tag-filtered even if it has an SQL filter, which it cannot evaluate itself.
+     * Such a pull is redirected to another replica, which has normally received a heartbeat.
      */
     private static boolean needsHeartbeat(RemotingRequest request) {
         String topic = request.text("topic");
@@ -157,7 +175,8 @@ final class PullAndOffsetHandler {
         Optional<SubscriptionVersions> outdated = RemotingClientSessions.of(request)
                 .versions(group)
                 .filter(versions -> versions.isOutdated(topic, request.numberOr("subVersion", 0)));
-        // Another member's tag filter is not used, because it could skip messages that this consumer wants.
+        // Fall back to another group member's filter only for SQL. Another member's tag filter could skip messages that
+        // this consumer wants.
         Optional<RawFilterExpression> known = type.equals(SQL)
                 ? RemotingClientSessions.of(request).filter(request, group, topic)
                 : RemotingClientSessions.of(request).subscribedFilter(group, topic);
@@ -217,9 +236,11 @@ final class PullAndOffsetHandler {
      * Responds to a pull whose offset is outside the queue. Consumers normally get {@link RemotingResponseCode#MOVED}.
      *
      * <p>A broadcast consumer gets {@link RemotingResponseCode#FILTERED} instead, which makes it continue at the offset
-     * in the response, forward or backward. After MOVED it would reread its local offset file, and then use the same
-     * invalid offset or start at the end. If its offset is beyond the end, it is sent to the first message: that offset
-     * comes from a deleted topic of the same name, so all retained messages are new to it.
+     * in the response. After MOVED it would reread its local offset file, and then use the same invalid offset or start
+     * at the end.
+     *
+     * <p>A broadcast consumer whose offset is beyond the end is sent to the queue's first message. Its offset comes
+     * from a deleted topic of the same name, so it has seen none of the retained messages.
      */
     private void outOfRange(RemotingRequest request, long nearest) {
         if (RemotingClientSessions.of(request).isBroadcast(request.text("consumerGroup"))) {
@@ -306,8 +327,9 @@ final class PullAndOffsetHandler {
     }
 
     /**
-     * Responds for a group without an offset. It starts at 0 if the queue still has its first message, because the
-     * consumer may have started together with the producer.
+     * Responds to an offset query for a consumer group that has no committed offset. Reports offset 0 if the queue
+     * still has its first message, so that a consumer that started together with the producer misses nothing. Otherwise
+     * responds with "not found".
      */
     private void first(RemotingRequest request, boolean neverZero) {
         query(request, Position.BEGINNING, 0, first -> {
@@ -320,9 +342,10 @@ final class PullAndOffsetHandler {
     }
 
     /**
-     * Looks up the committed offset. Any error fails the request.
+     * Looks up a consumer group's committed offset in a queue. A missing topic yields offset 0, and unexpected errors
+     * fail the request.
      *
-     * @param answer receives the offset, or -1 if there is none
+     * @param answer receives the offset, or -1 if the group has none
      */
     private void offset(RemotingRequest request, GroupQueue queue, LongConsumer answer) {
         Consumer<BrokerError> onError = error -> {
@@ -412,7 +435,7 @@ final class PullAndOffsetHandler {
         });
     }
 
-    /** Reads one message. */
+    /** Reads the message at a queue position, and passes it to the callback; empty if there is none. */
     static void readOne(
             RemotingRequest request,
             String group,

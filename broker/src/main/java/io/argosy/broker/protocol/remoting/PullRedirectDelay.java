@@ -5,24 +5,31 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Delays redirecting a connection's pulls to the replica that should serve their queues. That replica may be shutting
- * down, and may itself have redirected the client to this replica. Its port closes some seconds before its peers
- * notice, and a client that is sent back to it stalls until its next route refresh. Thread-safe.
+ * Keeps a connection's pulls on this replica for a few seconds before redirecting them to the replica that normally
+ * serves their queue. The other replica may be shutting down, and may itself have just sent the client here. Its port
+ * closes some seconds before its peers notice, and a client that is sent back to it stalls until the next route
+ * refresh. Thread-safe.
  */
 final class PullRedirectDelay {
 
     static final long STAY_MILLIS = Duration.ofSeconds(10).toMillis();
 
     /**
-     * The time after which a redirect delay is forgotten. All pulls have been redirected by then, so a later pull
-     * starts a new delay.
+     * The time after which the start of a delay before redirecting pulls is forgotten. The earlier pulls were
+     * redirected by then, so a pull that arrives later starts a new delay.
      */
     static final long EXPIRY_MILLIS = Duration.ofMinutes(1).toMillis();
 
-    /** The time of the first response to a pull for another replica, by the ID of that replica. */
+    /**
+     * For each other replica, by ID, the time at which this replica first served a pull that belongs there. The delay
+     * before redirecting counts from that time.
+     */
     private final Map<Integer, Long> sinceMillis = new HashMap<>();
 
-    /** Returns whether a pull that is assigned to the given replica should keep coming to this one. */
+    /**
+     * Returns whether a consumer should keep pulling from the local replica for now, instead of being redirected to the
+     * given replica, which normally serves the queue.
+     */
     synchronized boolean shouldStay(int replica, long nowMillis) {
         long firstMillis = sinceMillis.merge(
                 replica, nowMillis, (first, now) -> now >= first && now - first < EXPIRY_MILLIS ? first : now);

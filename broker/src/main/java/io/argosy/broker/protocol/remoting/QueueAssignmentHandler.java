@@ -11,8 +11,9 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Assigns queues to a push consumer that has {@code clientRebalance} off. The result equals what the client would have
- * computed, so a consumer group can mix both kinds of members. The consumer then pulls; Argosy has no POP mode.
+ * Assigns queues to a push consumer that leaves rebalancing to the broker ({@code clientRebalance} off). The result
+ * equals what the client would have computed, so a consumer group can mix both kinds of members. The consumer then
+ * pulls its queues, because Argosy does not support RocketMQ's POP consumption mode.
  */
 record QueueAssignmentHandler(RemotingRouteHandler routes) {
 
@@ -47,7 +48,10 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
         return body.text(field).orElseThrow(() -> RemotingResponseCode.illegal("the field " + field + " is missing"));
     }
 
-    /** Returns the member's queues; none if it is not among the members. */
+    /**
+     * Returns the queues that the allocation strategy assigns to one group member; none if {@code member} is not in
+     * {@code members}.
+     */
     static <Q> List<Q> share(String strategy, List<Q> queues, List<String> members, String member) {
         int rank = members.stream().sorted().toList().indexOf(member);
         if (rank < 0) {
@@ -59,7 +63,8 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
                     .mapToObj(queues::get)
                     .toList();
         }
-        // Consecutive ranges. The first members get one more queue each, until the remainder is used up.
+        // The AVG strategy gives each member a consecutive range of queues. If the queues do not divide evenly, the
+        // first members get one extra.
         int each = queues.size() / members.size();
         int remainder = queues.size() % members.size();
         int start = rank * each + Math.min(rank, remainder);

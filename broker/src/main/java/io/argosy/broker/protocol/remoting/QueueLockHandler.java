@@ -9,7 +9,10 @@ import io.argosy.server.remoting.RemotingRequest;
 import java.time.Duration;
 import java.util.List;
 
-/** Handles the requests with which an orderly remoting consumer locks and unlocks its queues. */
+/**
+ * Handles the requests with which a remoting consumer locks and unlocks its queues. A consumer that processes messages
+ * in order reads a queue only while it holds the lock.
+ */
 final class QueueLockHandler {
 
     /** The timeout of a lock request, which equals the client's timeout. */

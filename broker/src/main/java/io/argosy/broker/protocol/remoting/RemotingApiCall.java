@@ -51,7 +51,10 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
         request.respond(responseCode(error), error.text());
     }
 
-    /** Responds with an error of this replica, in the format of a forwarded error: its text begins with its code. */
+    /**
+     * Responds with an error that this replica raised itself. The text is prefixed with the error code, to match the
+     * errors that are forwarded from the leader.
+     */
     static void rejectLocally(RemotingRequest request, BrokerError error) {
         request.respond(responseCode(error), error.code() + ": " + error.text());
     }
@@ -67,7 +70,10 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
         };
     }
 
-    /** Takes only the callbacks, so that a pending call does not keep its argument in memory. */
+    /**
+     * Passes the outcome of an API call to its callbacks. It is a separate type so that it does not reference the
+     * call's argument, which can then be garbage-collected while the call is in flight.
+     */
     private record Callback<R>(RemotingRequest request, Consumer<R> onResult, Consumer<BrokerError> onError)
             implements Completion<R> {
 

@@ -25,7 +25,12 @@ final class RemotingClientRegistry {
     private final RemotingAccessControl keys;
     private final OffsetMessageIds offsetIds;
 
-    /** @param openTransactions see {@link OpenTransactionScanner#open} */
+    /**
+     * Creates an empty registry.
+     *
+     * @param openTransactions supplies the topics with open transactions, by producer group; see
+     *     {@link OpenTransactionScanner#open}
+     */
     RemotingClientRegistry(
             Supplier<Map<String, Set<String>>> openTransactions,
             RemotingAccessControl keys,
@@ -61,7 +66,7 @@ final class RemotingClientRegistry {
                 .toList();
     }
 
-    /** Returns the topics in which a producer group with a producer on this replica has open transactions. */
+    /** Returns the topics that have open transactions of a producer group that is connected to this replica. */
     Set<String> topicsOfProducers() {
         if (producers.isEmpty()) {
             return Set.of();
@@ -73,10 +78,11 @@ final class RemotingClientRegistry {
     }
 
     /**
-     * Sends a transaction status check to a producer of the group.
+     * Sends a transaction status check to a producer of the given producer group.
      *
      * @param topic the full name of the topic
-     * @param user the sender of the message, whose producers alone may see it; empty if the sender is unknown
+     * @param user the user who sent the transactional message; only that user's producers may receive the check. Empty
+     *     if unknown
      * @return {@link OfferResult#GONE} if no producer on this replica may receive the check
      */
     OfferResult sendCheck(String group, String topic, String user, RecoverOrphanedTransactionCommand question) {

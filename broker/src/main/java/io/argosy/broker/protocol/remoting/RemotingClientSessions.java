@@ -55,9 +55,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The producer and consumer groups that the client of one connection has registered with heartbeats. Each group is a
- * separate session with its own client ID and Telemetry stream, so that operators see it and its permissions are
- * checked as for a gRPC client.
+ * The producer and consumer groups that the remoting client of one connection has registered with heartbeats. Each
+ * group is a separate session, which the broker treats like a gRPC client with its own client ID and settings stream
+ * (Telemetry). Operators therefore see each group as a client, and its permissions are checked in the same way.
  */
 final class RemotingClientSessions implements RemotingClientState {
 
@@ -72,16 +72,19 @@ final class RemotingClientSessions implements RemotingClientState {
 
     private static final int NAME_CHARS_MAX = 1000;
 
-    /** The maximum number of groups on one connection. */
+    /** The maximum number of producer and consumer groups that a client may register on one connection. */
     static final int GROUPS_MAX = 256;
 
-    /** The request code that makes the client fetch the members and rebalance. */
+    /** The code of the broker-to-client request that makes a consumer fetch its group's members and rebalance. */
     private static final int MEMBERS_CHANGED = 40;
 
-    /** The request code that resets the client's offsets in the queues of a topic. */
+    /** The code of the broker-to-client request that resets a consumer's offsets in the queues of a topic. */
     private static final int RESET_OFFSETS = 220;
 
-    /** A Java client releases its queues 10 s after an offset reset, and takes them again in its next rebalance. */
+    /**
+     * The delay after an offset reset at which the broker triggers a rebalance. A Java client releases its queues 10 s
+     * after the reset, and resumes them only in its next rebalance.
+     */
     private static final long RESET_NANOS = TimeUnit.SECONDS.toNanos(11);
 
     final RemotingConnection connection;
@@ -132,12 +135,18 @@ final class RemotingClientSessions implements RemotingClientState {
         return session != null && session.mode.getBroadcasting();
     }
 
-    /** Returns whether a broadcast consumer of this client has yet to start in a queue that was added while it ran. */
+    /**
+     * Returns whether the queue was added while a broadcast consumer of this client was running, and that consumer has
+     * not pulled from it yet.
+     */
     synchronized boolean isAddedQueue(String topic, int queueId) {
         return sessions.values().stream().anyMatch(session -> session.addedQueues.contains(topic, queueId));
     }
 
-    /** Records that the group's consumer has chosen its offset in a queue. */
+    /**
+     * Records that this client's consumer in the group has pulled from a queue, so that the queue no longer counts as
+     * newly added.
+     */
     synchronized void pulled(RemotingRequest request, String group, String topic, int queueId) {
         Session session = sessions.get(clientId(group));
         if (session != null) {
@@ -235,7 +244,8 @@ final class RemotingClientSessions implements RemotingClientState {
             session.addedQueues.heartbeat(
                     session.mode, new HashSet<>(Session.topics(says.getSubscription())), queueCounts(request));
             session.update(request, says, heard);
-            // Set the subscription versions last, so that no pull sees the new version together with the old filter.
+            // Update the subscription version numbers only after the filters, so that no pull sees a new version
+            // together with the old filter.
             session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
         });
         if (settings.isEmpty()) {
@@ -256,8 +266,8 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     /**
-     * Rejects a heartbeat with too many groups or subscriptions, because they stay in memory until the connection
-     * closes.
+     * Rejects a heartbeat that registers too many groups or subscriptions. They are limited because they stay in memory
+     * until the connection closes.
      */
     private synchronized void checkLimits(String clientName, Map<String, Settings> settings) {
         Set<String> ids = new HashSet<>(sessions.keySet());
@@ -292,7 +302,8 @@ final class RemotingClientSessions implements RemotingClientState {
         Subscription.Builder subscription = Subscription.newBuilder().setGroup(RemotingRequest.resource(group));
         for (RemotingJson entry : consumer.objects("subscriptionDataSet")) {
             String topic = entry.text("topic").orElse("");
-            // The retry topic is left out: the permission for the consumer group covers it.
+            // Leave the retry topic out of the subscriptions to authorize, because the permission for the consumer
+            // group covers it.
             if (!RemotingMessageCodec.isRetry(topic)) {
                 subscription.addSubscriptions(SubscriptionEntry.newBuilder()
                         .setTopic(RemotingRequest.resource(topic))
@@ -305,7 +316,11 @@ final class RemotingClientSessions implements RemotingClientState {
                 .build();
     }
 
-    /** @param entry RocketMQ's {@code SubscriptionData} */
+    /**
+     * Extracts the filter from a subscription in a heartbeat.
+     *
+     * @param entry RocketMQ's {@code SubscriptionData}
+     */
     static RawFilterExpression filter(RemotingJson entry) {
         return filter(
                 entry.text("subString").orElse("*"),
@@ -336,7 +351,10 @@ final class RemotingClientSessions implements RemotingClientState {
                         RemotingResponseCode.of(status), status.getMessage()));
     }
 
-    /** Returns the error if it is about a permission. Other errors of the leader do not fail a heartbeat. */
+    /**
+     * Converts an error from the leader to a heartbeat rejection if it is a permission error. Returns empty for other
+     * errors, which do not fail a heartbeat.
+     */
     private static Optional<RemotingResponseCode.RejectedException> denial(BrokerError error) {
         return Optional.of(
                         new RemotingResponseCode.RejectedException(RemotingApiCall.responseCode(error), error.text()))
@@ -402,7 +420,7 @@ final class RemotingClientSessions implements RemotingClientState {
         return identity.map(RemotingClientIdentity::user).orElse("");
     }
 
-    /** Returns the group, under the client's name for it, whose session has this client ID. */
+    /** Returns the producer or consumer group of the session with this client ID, named as the client names it. */
     synchronized Optional<String> groupOf(String clientId) {
         return Optional.ofNullable(sessions.get(clientId)).map(session -> session.group);
     }
@@ -412,7 +430,7 @@ final class RemotingClientSessions implements RemotingClientState {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.rules);
     }
 
-    /** Returns the subscription versions of the client's last heartbeat for the group. */
+    /** Returns the version numbers of the client's subscriptions in the consumer group, as of its last heartbeat. */
     synchronized Optional<SubscriptionVersions> versions(String group) {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.versions);
     }
@@ -424,7 +442,10 @@ final class RemotingClientSessions implements RemotingClientState {
                 .flatMap(said -> filter(said.getSubscription(), topic));
     }
 
-    /** Returns this client's filter for the topic, or else the SQL filter of another member on this replica. */
+    /**
+     * Returns this client's filter for the topic. If that is unknown, returns the SQL filter of another member of the
+     * consumer group that is connected to this replica.
+     */
     Optional<RawFilterExpression> filter(RemotingRequest request, String group, String topic) {
         return subscribedFilter(group, topic).or(() -> clients.filters.find(request.full(group), topic));
     }
@@ -436,7 +457,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 .findFirst();
     }
 
-    /** Responds with the members among which the client divides the queues of its topics. */
+    /** Responds with the IDs of the consumer group members among which the client divides the queues of its topics. */
     static void members(RemotingRequest request) {
         String group = request.text("consumerGroup");
         members(request, group, members -> request.done("{\"consumerIdList\":" + RemotingJson.array(members) + '}'));
@@ -473,7 +494,10 @@ final class RemotingClientSessions implements RemotingClientState {
         private Optional<RemotingRequest> watching = Optional.empty();
         private Optional<RemotingRequest> opener = Optional.empty();
         private boolean ended;
-        /** The full name of the consumer group under which {@link GroupSqlFilterRegistry} has this session. */
+        /**
+         * The full consumer group name under which this session's filters are stored in {@link GroupSqlFilterRegistry};
+         * empty if they are not stored.
+         */
         private Optional<String> filtersOf = Optional.empty();
 
         private List<String> members = List.of();
@@ -483,7 +507,11 @@ final class RemotingClientSessions implements RemotingClientState {
             this.group = group;
         }
 
-        /** @param full the full name of the producer group */
+        /**
+         * Registers the client as a producer that can receive transaction status checks.
+         *
+         * @param full the full name of the producer group
+         */
         void addProducer(String full) {
             produced = Optional.of(full);
             clients.addProducer(full, RemotingClientSessions.this);
@@ -497,7 +525,8 @@ final class RemotingClientSessions implements RemotingClientState {
                 RemotingRequest heartbeat,
                 Settings settings,
                 Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
-            // The session keeps this request in memory, so use a copy that holds only the client's identity.
+            // The session retains this request, so use a copy of the heartbeat that holds only the client's identity
+            // and not the body.
             RemotingRequest request = heartbeat.detached(RemotingClientSessions::ignoreFailure);
             Optional<InProcessServerCall> open;
             boolean known;
@@ -539,7 +568,8 @@ final class RemotingClientSessions implements RemotingClientState {
                 RemotingRequest heartbeat,
                 Subscription subscription,
                 Consumer<Optional<RemotingResponseCode.RejectedException>> heard) {
-            // Other failures of this call do not fail the heartbeat.
+            // Only a permission error fails the heartbeat, so treat any other failure of this call to the leader as
+            // success.
             RemotingRequest request = heartbeat.detached(why -> heard.accept(Optional.empty()));
             WatchRequest lookup = WatchRequest.lookup(group, topics(subscription), connectionId);
             new RemotingApiCall(request, group, TIMEOUT, error -> heard.accept(denial(error)))
@@ -594,10 +624,10 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         /**
-         * Watches the members of the group in a loop, which keeps the client a member. The client is notified when the
-         * members change.
+         * Long-polls the leader in a loop for changes to the consumer group's members, which also keeps the client a
+         * member. The client is told to rebalance when the members change.
          *
-         * @param joined is called when the other members can see this one, or with the reason why it may not join
+         * @param joined called once the other members can see this client, or with the reason why it may not join
          */
         private void watch(
                 RemotingRequest heartbeat, Consumer<Optional<RemotingResponseCode.RejectedException>> joined) {
@@ -739,9 +769,9 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         /**
-         * Handles the end of the session's Telemetry stream. Normally the next heartbeat opens a new stream. If the
-         * client has unregistered and returned with the same ID, the server ends its first stream without an error, and
-         * this method opens another one immediately.
+         * Handles the end of the session's internal settings stream (Telemetry). Normally the next heartbeat opens a
+         * new stream. There is one exception: if a client unregisters and returns with the same ID, the server ends its
+         * first new stream without an error. This method then opens another stream immediately.
          */
         @Override
         public void end(io.grpc.Status status) {

@@ -31,10 +31,10 @@ import java.util.function.ToIntFunction;
 public final class RemotingHandlerWiring {
 
     /**
-     * The dependencies that only a broker has.
+     * The broker components that the remoting handlers need, beyond those shared with name servers.
      *
      * @param self the ID of this replica
-     * @param openTransactions see {@link OpenTransactionScanner#open}
+     * @param openTransactions supplies the topics with open transactions, by producer group
      * @param attempts returns the maximum delivery attempts of a consumer group, given its full name
      * @param operators the admin service, which checks the permissions of its callers
      * @param closed the reason why clients are not accepted yet; empty if they are accepted
@@ -56,7 +56,11 @@ public final class RemotingHandlerWiring {
     private final Supplier<Namespaces> namespaces;
     private final RemotingDispatcher protocol;
 
-    /** @param api returns the broker API for a request */
+    /**
+     * Creates the handlers and registers them by request code.
+     *
+     * @param api returns the broker API through which a request is served
+     */
     public RemotingHandlerWiring(
             RemotingDispatcher.Dependencies server,
             Dependencies dependencies,
@@ -141,7 +145,7 @@ public final class RemotingHandlerWiring {
         protocol = new RemotingDispatcher(server, Optional.of(broker));
     }
 
-    /** Returns the protocol for the client port. */
+    /** Returns the dispatcher that serves the remoting protocol on the client port. */
     public RemotingDispatcher protocol() {
         return protocol;
     }

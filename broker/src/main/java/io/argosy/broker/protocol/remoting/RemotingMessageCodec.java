@@ -42,24 +42,27 @@ import java.util.zip.CRC32;
  */
 final class RemotingMessageCodec {
 
-    /** The system flag of a half message. */
+    /**
+     * The bit in a message's system flags that marks a half message, which is a transactional message that is not
+     * committed yet.
+     */
     static final int HALF = 4;
 
-    /** The system flag of a message whose store host is an IPv6 address. */
+    /** The bit in a message's system flags that marks the broker address in the message (the store host) as IPv6. */
     private static final int STORE_HOST_IPV6 = 1 << 5;
 
     private static final int MAGIC = 0xDAA320A7;
     private static final int FIXED_BYTES = 83;
     private static final int PROPERTIES_BYTES_MAX = Short.MAX_VALUE;
 
-    /** The delay of each delay level, in seconds. */
+    /** The delays in seconds of RocketMQ's fixed delay levels, starting with level 1. */
     private static final int[] LEVELS = {
         1, 5, 10, 30, 60, 120, 180, 240, 300, 360, 420, 480, 540, 600, 1200, 1800, 3600, 7200
     };
 
     /**
-     * The properties that are not stored: they have their own fields, are generated on delivery, or would delay a
-     * forwarded message again.
+     * The message properties that are not stored as properties. Each has its own field in the stored message, is
+     * generated on delivery, or would delay the message again if an application republished it.
      */
     private static final Set<String> NOT_KEPT = Set.of(
             RemotingProperties.TAGS,
@@ -100,9 +103,9 @@ final class RemotingMessageCodec {
             String id) {}
 
     /**
-     * Converts a sent message to the stored format.
+     * Converts a message from a remoting producer to the stored format.
      *
-     * @param ordered whether the topic requires a message group
+     * @param ordered whether the topic is FIFO, so that each message needs a message group (an ordering key)
      * @throws RemotingResponseCode.RejectedException if the message is invalid
      */
     static Message store(SentMessage sent, boolean ordered, long nowMillis) {
@@ -127,8 +130,8 @@ final class RemotingMessageCodec {
         }
         Optional<Long> delivery = deliveryMillis(properties, nowMillis);
         if (delivery.isPresent() && properties.containsKey(RemotingProperties.CANCELS)) {
-            // Reject RocketMQ's timer cancellation message. If it were stored like any other, consumers would get both
-            // it and the message that it should cancel.
+            // Reject RocketMQ's special message that cancels a delayed message. If it were stored like any other,
+            // consumers would get both it and the message that it should cancel.
             throw new RemotingResponseCode.RejectedException(
                     RemotingResponseCode.ILLEGAL,
                     "the property " + RemotingProperties.CANCELS
@@ -219,7 +222,11 @@ final class RemotingMessageCodec {
                 : Optional.empty();
     }
 
-    /** @param level the delay level, from 1; a level above the highest counts as the highest */
+    /**
+     * Returns the delay in milliseconds for one of RocketMQ's fixed delay levels.
+     *
+     * @param level the delay level, from 1; a level above the highest counts as the highest
+     */
     static long levelMillis(long level) {
         return LEVELS[(int) Math.min(LEVELS.length, level) - 1] * 1000L;
     }
@@ -252,8 +259,8 @@ final class RemotingMessageCodec {
         properties.put(RemotingProperties.TRACE, "false");
         properties.putAll(message.getUserPropertiesMap());
         own.getPropertiesList().forEach(property -> properties.put(property.getName(), property.getValue()));
-        // Remove the transaction flag. Otherwise, if an application sent the received message on to another topic, its
-        // client would send it as a half message.
+        // Remove the property that marks a transactional message. Otherwise, if an application republished the received
+        // message, its client would send it as transactional too.
         properties.remove(RemotingProperties.HALF);
         return properties;
     }
@@ -279,7 +286,8 @@ final class RemotingMessageCodec {
         byte[] name = topic.getBytes(UTF_8);
         byte[] text = RemotingProperties.text(properties).getBytes(UTF_8);
         if (text.length > PROPERTIES_BYTES_MAX) {
-            // gRPC clients can send more properties than fit. Only those that identify the message are then kept.
+            // A gRPC client can send more properties than the remoting format can hold. In that case, drop the user
+            // properties and keep those that identify the message.
             Map<String, String> few = new LinkedHashMap<>(properties);
             few.keySet().removeAll(message.getUserPropertiesMap().keySet());
             text = RemotingProperties.text(few).getBytes(UTF_8);
@@ -308,7 +316,8 @@ final class RemotingMessageCodec {
     /** Parses a delivered message, and adds its queue ID, offset and store time. */
     static Message parse(DeliveredMessage delivered) {
         CodedInputStream in = UnsafeByteOperations.unsafeWrap(delivered.bytes()).newCodedInput();
-        // Protobuf copies a read-only heap buffer as a whole. Aliasing only avoids a second copy of the body.
+        // Let the parsed body share the input buffer (aliasing). Protobuf still copies a read-only heap buffer once, so
+        // this only saves a second copy of the body.
         in.enableAliasing(true);
         try {
             Message.Builder message = Message.newBuilder().mergeFrom(in);
@@ -322,13 +331,16 @@ final class RemotingMessageCodec {
         }
     }
 
-    /** Encodes a message of a queue with all its properties. */
+    /** Encodes a stored message, with all its properties, for delivery to a remoting consumer. */
     static ByteString read(Message message, String topic, OffsetMessageIds.Id id) {
         ClassicPart own = RemotingMessageProperties.of(message);
         return read(message, topic, properties(message, own, RemotingRouteHandler.CLUSTER), 0, own, id);
     }
 
-    /** An IPv4 address (4 bytes) and a port (4); 0 for any other text, because no name is resolved. */
+    /**
+     * Packs a text of the form "IPv4:port" into a long: 4 bytes of address, then 4 bytes of port. Returns 0 for any
+     * other text; host names are not resolved.
+     */
     private static long host(String host) {
         Matcher address = ADDRESS.matcher(host);
         if (!address.matches()) {

@@ -14,19 +14,22 @@ final class RemotingMessageIdDecoder {
     private static final int COUNTER_CHARS = 4;
 
     /**
-     * The maximum age of a message ID that counts as recent. A client stops retrying a send within this time, and the
-     * first transaction status check comes later, after 6 s.
+     * The maximum age of a message ID that counts as recent, meaning that the send may be an automatic retry. A client
+     * stops retrying within this time, and the first transaction status check comes only later, after 6 s.
      */
     private static final long RECENT_MILLIS = TimeUnit.SECONDS.toMillis(5);
 
-    /** The offset of every time zone is a multiple of this duration. */
+    /**
+     * The UTC offset of every time zone is a multiple of this duration. Times are compared modulo this value, because
+     * the time in a message ID depends on the client's unknown time zone.
+     */
     private static final long ZONES_MILLIS = TimeUnit.MINUTES.toMillis(15);
 
     private RemotingMessageIdDecoder() {}
 
     /**
-     * Returns whether the ID was created at most 5 s before the given time. A client creates the ID for the first
-     * attempt to send a message, and keeps it for retries.
+     * Returns whether the message ID was created at most 5 s before the given time. A client creates the ID for its
+     * first attempt to send a message, and keeps the ID for retries.
      */
     static boolean isRecent(String id, long atMillis) {
         if (id.length() != OF_IPV4 && id.length() != OF_IPV6) {

@@ -54,8 +54,8 @@ public final class RemotingSendAdmission implements SendAdmission {
         if (illegalName.isPresent()) {
             return Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, illegalName.get()));
         }
-        // mayWrite only tests the permission, and require also records that it is missing. If a send is allowed without
-        // the permission, the leader records that.
+        // Test the permission with mayWrite first, because require also records a missing permission. A send that is
+        // allowed despite a missing permission is recorded by the leader instead.
         if (!rights.mayWrite(user, topic)) {
             try {
                 rights.require(new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);
@@ -66,7 +66,10 @@ public final class RemotingSendAdmission implements SendAdmission {
         return quotaOf(user).flatMap(quota -> exhausted(quota));
     }
 
-    /** A reply does not reach the leader, so each replica applies the quota to the replies that it receives. */
+    /**
+     * Charges a reply (in request-reply messaging) to the user's quota, or returns why it is rejected. Each replica
+     * does this itself, because replies do not pass through the leader.
+     */
     @Override
     public Optional<BrokerError> chargeReply(String user, int bytes) {
         return quotaOf(user).flatMap(quota -> {

@@ -31,7 +31,8 @@ final class RemotingSendHandler {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * The upper bits of the sender ID of a half message. The lower bits are a hash of the producer group and the topic.
+     * The fixed upper bits of the sender ID under which the leader deduplicates transactional messages. The lower bits
+     * are a hash of the producer group and the topic.
      */
     private static final long HALVES = 0x7fff_ffffL << 32;
 
@@ -113,17 +114,17 @@ final class RemotingSendHandler {
                 (systemFlag & RemotingMessageCodec.HALF) == 0
                         ? senders.of(messages.ids())
                         : senderOfHalf(group, sent, messages.ids()));
-        // Copy the queue ID so that the callback does not keep the messages in memory. Only the request of the API call
-        // is charged to the memory budget.
+        // Copy the queue ID so that the callback does not reference the parsed messages. They would stay in memory
+        // uncounted, because only the serialized request counts toward the memory limit.
         int sentQueueId = sent.queueId();
         new RemotingApiCall(request, RemotingClientSessions.producer(group), TIMEOUT)
                 .invoke(BrokerApi::send, send, result -> answer(request, topic, sentQueueId, result.messages()));
     }
 
     /**
-     * Returns the sender ID under which the leader deduplicates a half message. All retries of one send get the same
-     * sender ID, because status checks would otherwise commit both stored copies. If the application deliberately sends
-     * the message again, a property shows this, and the message is not deduplicated.
+     * Returns the sender ID under which the leader deduplicates a transactional message. All automatic retries of one
+     * send get the same sender ID, because otherwise two copies would be stored and status checks would commit both. A
+     * message that the application deliberately sends again is marked by a property, and is not deduplicated.
      */
     private long senderOfHalf(String group, RemotingMessageCodec.SentMessage half, List<String> ids) {
         return RemotingMessageIdDecoder.isRecent(
@@ -137,7 +138,8 @@ final class RemotingSendHandler {
         for (MessageResult result : results) {
             if (result.error().isPresent()) {
                 BrokerError error = result.error().get();
-                // NOT_FOUND means that the queue does not exist. After ERROR, a producer retries on another queue.
+                // NOT_FOUND means that the queue does not exist. Report it as ERROR, which makes the producer retry on
+                // another queue.
                 request.respond(error.code() == ErrorCode.NOT_FOUND ? ERROR : responseCode(error), error.text());
                 return;
             }
@@ -150,8 +152,8 @@ final class RemotingSendHandler {
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.offset()));
         first.transactionId().flatMap(TransactionCheckSender::halfMessage).ifPresent(half -> {
-            // Put the half message's internal ID and topic ID into these fields, because the client sends both back
-            // when it commits or rolls back.
+            // For a transactional message, put its internal ID into msgId and its topic ID into queueOffset. The client
+            // sends both fields back when it commits or rolls back.
             fields.put("msgId", ids.ofPending(request, half.ticket()).text());
             fields.put("queueOffset", Long.toString(half.topicId()));
         });

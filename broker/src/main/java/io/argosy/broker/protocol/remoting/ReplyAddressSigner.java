@@ -15,13 +15,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Creates and verifies the address to which a reply is sent, which a request carries in {@code REPLY_TO_CLIENT}.
+ * Creates and verifies reply addresses for request-reply messaging. A request message carries its sender's address in
+ * {@code REPLY_TO_CLIENT}.
  *
- * <p>The address of a client with a user is {@code argosy-user=USER;token=TOKEN;CLIENT}. The token is a signature of the
- * user, the client ID and the request's correlation ID, so only a consumer that has read the request can reply. The
+ * <p>The address of a client with a user is {@code argosy-user=USER;token=TOKEN;CLIENT}. The token is a signature of
+ * the user, the client ID and the request's correlation ID, so only a consumer that has read the request can reply. The
  * address of a client without a user is its client ID.
  *
- * <p>During a rolling upgrade, addresses have no token, because older replicas would take it for a part of the client ID.
+ * <p>During a rolling upgrade, addresses have no token, because older replicas would treat it as part of the client ID.
  */
 final class ReplyAddressSigner {
 
@@ -36,19 +37,25 @@ final class ReplyAddressSigner {
     private final BooleanSupplier signs;
 
     /**
+     * Creates the signer.
+     *
      * @param keys the signing keys, oldest first; there are two while the cluster secret is rotated
-     * @param signs whether addresses get a token and need one
+     * @param signs whether reply addresses are signed and their signatures are required
      */
     ReplyAddressSigner(Supplier<List<byte[]>> keys, BooleanSupplier signs) {
         this.keys = keys;
         this.signs = signs;
     }
 
-    /** Replaces the client ID in a request with a reply address. A forwarded request keeps its address. */
+    /**
+     * Replaces the client ID in a request message's reply-to property with a signed reply address. A message that
+     * already has such an address, because an application has republished it, is unchanged.
+     */
     void sign(String user, Map<String, String> properties) {
         String client = properties.get(RemotingProperties.REPLY_TO);
         if (client != null && !user.isEmpty() && !client.startsWith(USER)) {
-            // During a rotation, some brokers do not have the newer key yet.
+            // Sign with the oldest key, because some brokers do not have the newer one yet while the cluster secret is
+            // rotated.
             String token = signs.getAsBoolean()
                     ? "token=" + token(keys.get().get(0), new RemotingClientIdentity(user, client), properties) + ';'
                     : "";
@@ -88,7 +95,8 @@ final class ReplyAddressSigner {
     }
 
     private static String token(byte[] key, RemotingClientIdentity client, Map<String, String> properties) {
-        // No property value contains this separator.
+        // Join the signed fields with a character that no property value can contain, so that the result is
+        // unambiguous.
         String signed = String.join("\2", client.user(), client.name(), properties.getOrDefault(CORRELATION_ID, ""));
         return HexFormat.of().formatHex(Hmac.SHA256.sign(key, signed.getBytes(UTF_8)), 0, TOKEN_BYTES);
     }

@@ -20,14 +20,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Forwards the reply of one application to the client that sent the request. Replies are not stored. The requesting
- * client has a connection to each replica of the broker group to which {@link ReplyTopicRouting} routes the reply.
+ * Forwards a reply in RocketMQ's request-reply messaging to the client that sent the request. Replies are not stored.
+ * {@link ReplyTopicRouting} routes a reply to a broker group that the requesting client uses, and that client is
+ * connected to each replica of the group.
  */
 final class RequestReplyForwarder {
 
     private static final int PUSH = 326;
 
-    /** The fields with which a client authenticates. */
+    /** The request header fields with which a remoting client authenticates. */
     private static final Set<String> CREDENTIALS = Set.of("AccessKey", "Signature", "SecurityToken");
 
     private final RemotingClientRegistry clients;
@@ -61,7 +62,8 @@ final class RequestReplyForwarder {
             RemotingApiCall.rejectLocally(request, rejection.get());
             return;
         }
-        // With these fields, the requesting client could replay this frame as the replying user.
+        // Remove the replying client's credentials. Otherwise the requesting client could replay this frame as the
+        // replying user.
         fields.keySet().removeAll(CREDENTIALS);
         fields.put("bornHost", request.address());
         fields.put("storeHost", "0.0.0.0:0");
@@ -76,7 +78,8 @@ final class RequestReplyForwarder {
     }
 
     /**
-     * Adds the broker group to a message that expects a reply. A forwarded request keeps its broker group.
+     * Records this broker group's name in a message that expects a reply, so that the reply can be routed back here. A
+     * message that already names a broker group, because an application has republished it, keeps that name.
      *
      * @param properties the properties that the producer sent
      */

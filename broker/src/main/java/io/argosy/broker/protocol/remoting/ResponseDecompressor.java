@@ -9,8 +9,9 @@ import io.argosy.server.remoting.RemotingRequest;
 import java.util.Optional;
 
 /**
- * Decompresses the messages of one response that gRPC clients compressed, because remoting clients cannot. The total
- * size is limited, and counts as response memory until the client has read the response.
+ * Decompresses the message bodies in one response to a remoting client, which cannot read bodies that gRPC clients
+ * compressed. The total decompressed size is limited. It counts toward the memory limit for responses until the client
+ * has read the response.
  */
 final class ResponseDecompressor {
 
@@ -26,7 +27,10 @@ final class ResponseDecompressor {
         this.answers = request.connection.answerMemory();
     }
 
-    /** Decompresses a message that is not part of a response. */
+    /**
+     * Decompresses a single message without counting it toward the memory limit for responses. Returns it unchanged if
+     * its body is uncompressed, corrupt or too large.
+     */
     static Message inflateOne(Message message) {
         return message.getSystemProperties().getBodyEncoding() == Encoding.GZIP
                 ? BodyDecompressor.gunzip(message.getBody(), BodyDecompressor.INFLATED_BYTES_MAX)

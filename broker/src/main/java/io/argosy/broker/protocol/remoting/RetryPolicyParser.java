@@ -15,7 +15,10 @@ final class RetryPolicyParser {
 
     private RetryPolicyParser() {}
 
-    /** Returns empty if the policy specifies no delays, which is what tools send by default. */
+    /**
+     * Converts a RocketMQ retry policy to a list of delays. Returns empty if the policy specifies no delays, which is
+     * what admin tools send by default.
+     */
     static Optional<Delays> delays(RemotingJson policy) {
         Delays delays = policy.text("type").filter("EXPONENTIAL"::equals).isPresent()
                 ? exponential(policy.object("exponentialRetryPolicy"))

@@ -8,20 +8,28 @@ import java.util.Optional;
 public interface SendAdmission {
 
     /**
-     * Returns the error for a send if the sender lacks the permission or has exhausted a quota. Neither check needs
-     * the messages.
+     * Returns the error for a send if the sender lacks the permission to publish or has exhausted a quota. It can be
+     * called before the messages are unpacked.
      *
-     * @param user empty for a client without a valid key
-     * @param topic the full name
+     * @param user the sender's user; empty for a client without a valid access key
+     * @param topic the full name of the topic
      */
     Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic);
 
-    /** Charges a reply to the quotas of its sender, or returns why the reply is rejected. */
+    /**
+     * Charges a reply (in request-reply messaging) to the quotas of its sender, or returns why the reply is rejected.
+     */
     Optional<BrokerError> chargeReply(String user, int bytes);
 
-    /** Returns the keys that sign reply addresses, oldest first. All brokers of a cluster have the same keys. */
+    /**
+     * Returns the keys that sign the reply addresses in request messages, oldest first. All brokers of a cluster have
+     * the same keys.
+     */
     List<byte[]> replyKeys();
 
-    /** Returns false while the broker group can have replicas that do not know signed addresses or its reply topic. */
+    /**
+     * Returns whether the reply addresses in request messages are signed. This is false while the broker group may have
+     * older replicas, which support neither signed addresses nor the group's own reply topic.
+     */
     boolean signsReplyAddresses();
 }

@@ -9,7 +9,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the messages of one frame in serialized form, because a small message takes several times its size as objects. */
+/**
+ * Builds the broker API request for one remoting send. It keeps the messages in serialized form, because a small
+ * message takes several times as much memory as objects.
+ */
 final class SendRequestBuilder {
 
     private final List<String> ids = new ArrayList<>(1);
@@ -17,7 +20,11 @@ final class SendRequestBuilder {
     private Message first = Message.getDefaultInstance();
     private long bytes;
 
-    /** @throws RemotingResponseCode.Refused if the request becomes too large */
+    /**
+     * Adds a message to the send request.
+     *
+     * @throws RemotingResponseCode.RejectedException if the request becomes too large
+     */
     void add(Message message) {
         bytes += message.getSerializedSize();
         if (bytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
@@ -39,7 +46,11 @@ final class SendRequestBuilder {
         return ids;
     }
 
-    /** @param sender see {@link DedupSenderIdAllocator} */
+    /**
+     * Builds the send request from the added messages.
+     *
+     * @param sender the sender ID under which the leader deduplicates the messages; see {@link DedupSenderIdAllocator}
+     */
     SendRequest build(long sender) {
         return new SendRequest(serialized, sender, QueueSelection.PRODUCER);
     }

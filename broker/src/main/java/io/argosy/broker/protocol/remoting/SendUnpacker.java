@@ -22,12 +22,14 @@ import java.util.function.Consumer;
 record SendUnpacker(DecompressionRateLimiter expansions) {
 
     /**
-     * The cost of converting one message of a batch, as the number of bytes that is charged to the sender's
-     * decompression rate limit.
+     * The number of bytes charged to the sender's decompression rate limit for each message in a batch, to account for
+     * the cost of converting the message.
      */
     private static final int MESSAGE_COST_BYTES = 1 << 10;
 
-    /** Each message of a batch begins with its size and two unused numbers. */
+    /**
+     * The number of bytes that are skipped at the start of each message in a batch: its size and two unused numbers.
+     */
     private static final int SKIPPED_BYTES = 3 * Integer.BYTES;
 
     /**
@@ -44,7 +46,8 @@ record SendUnpacker(DecompressionRateLimiter expansions) {
         try {
             body = BodyDecompressor.decompress(request.frame.body(), systemFlag, bytesMax);
         } catch (IOException e) {
-            // Charge the maximum, because decompression may have failed only at the last byte.
+            // Charge the maximum body size to the sender's decompression rate limit, because decompression may have
+            // failed only at the last byte.
             charge(request, bytesMax);
             throw RemotingResponseCode.illegal("the body cannot be decompressed: " + e.getMessage());
         }
@@ -60,10 +63,11 @@ record SendUnpacker(DecompressionRateLimiter expansions) {
     }
 
     /**
-     * Counts the messages of a batch and gives each to the consumer. The layout of a message is: size (4), two
-     * unused numbers (4 each), flag (4), body (4 + n), properties (2 + n).
+     * Splits a batch into its messages and passes each to the callback. The layout of a message, in bytes, is: size
+     * (4), two unused numbers (4 each), flag (4), body (4 + n), properties (2 + n).
      *
-     * @throws RemotingResponseCode.RejectedException if the batch is malformed or has too many messages, or the sender has exceeded its limit
+     * @throws RemotingResponseCode.RejectedException if the batch is malformed or has too many messages, or the sender
+     *     has exceeded its decompression rate limit
      */
     void split(RemotingRequest request, SentMessage batch, Consumer<SentMessage> messages) {
         int count = count(batch.body().asReadOnlyByteBuffer());

@@ -8,15 +8,19 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Accounts for the memory of the groups and subscriptions that one connection has registered with heartbeats. The
- * memory counts against the user's part of the broker-wide limit for client sessions. Runs on the connection's thread.
+ * Accounts for the memory of the producer and consumer groups, and their subscriptions, that one connection has
+ * registered with heartbeats. The memory counts against the user's share of the broker-wide limit for client sessions.
+ * Runs on the connection's thread.
  *
  * <p>A group stays charged for its largest heartbeat until it is unregistered, because calls in flight still refer to
- * its earlier subscriptions. A heartbeat that adds nothing is therefore never rejected.
+ * its earlier subscriptions. A heartbeat that needs no additional memory is therefore never rejected.
  */
 final class SessionMemoryBudget {
 
-    /** The memory of a session with its two pending calls. */
+    /**
+     * The estimated memory for one producer or consumer group that a client has registered, including the two
+     * long-running calls that the broker keeps open for it.
+     */
     private static final int GROUP_BYTES = 4 << 10;
 
     /** The estimated memory of the objects of one subscription. */
@@ -25,7 +29,10 @@ final class SessionMemoryBudget {
     /** An upper bound on the ratio of a string's size in memory to its serialized size. */
     private static final int TEXT_FACTOR = 2;
 
-    /** The number of copies of a client ID in memory; the headers of each call contain one. */
+    /**
+     * The estimated number of in-memory copies of a client ID. There are several, because the headers of each open call
+     * contain one.
+     */
     private static final int ID_COPIES = 4;
 
     /** The bytes that are charged for each session, by its client ID. */
@@ -34,9 +41,9 @@ final class SessionMemoryBudget {
     private Optional<ByteBudget> share = Optional.empty();
 
     /**
-     * Reserves memory for all groups of a heartbeat, or for none.
+     * Reserves memory for all producer and consumer groups in a heartbeat, or for none of them.
      *
-     * @param from the budget to charge, which must not change until {@link #releaseAll}
+     * @param from the memory limit to charge, which must be the same in every call until {@link #releaseAll}
      * @throws RemotingResponseCode.RejectedException if the memory is not available
      */
     void reserve(ByteBudget from, String client, Map<String, Settings> byGroup) {

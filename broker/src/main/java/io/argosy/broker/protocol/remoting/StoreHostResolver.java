@@ -24,7 +24,8 @@ final class StoreHostResolver {
     private final HostResolver resolver;
     private final InstantSource clock;
 
-    // Guarded by this: network threads read the cache for each response, and cannot wait for another thread.
+    // The cached DNS lookup, guarded by this. It has a lock instead of an owner thread, because network threads read it
+    // for each response.
     private String host = "";
     private Optional<InetAddress> address = Optional.empty();
     private long refreshAtMillis;
@@ -35,7 +36,10 @@ final class StoreHostResolver {
         this.clock = clock;
     }
 
-    /** Returns the master's address, preferably IPv4; empty while its host name is not resolved. */
+    /**
+     * Returns the advertised address of the replica that RocketMQ routes list as master, preferably IPv4. Returns empty
+     * while its host name is not resolved.
+     */
     Optional<HostAddress> advertised() {
         List<RouteSource.BrokerGroup> own = routes.ownGroups();
         if (own.isEmpty() || own.get(0).replicas().isEmpty()) {

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The {@code subVersion} of each topic in one heartbeat of a consumer. A pull with a higher version may be for a filter
- * that this replica has not received, because the Java client skips a heartbeat while another one is in flight. Any
- * thread.
+ * The version number ({@code subVersion}) of a consumer's subscription to each topic, as of one heartbeat. A pull with
+ * a higher version may be for a filter that this replica has not received yet, because the Java client skips a
+ * heartbeat while another one is in flight. Thread-safe.
  */
 final class SubscriptionVersions {
 
@@ -26,7 +26,11 @@ final class SubscriptionVersions {
     /** The versions by topic. Guarded by this, because pulls and responses arrive on different threads. */
     private final Map<String, Long> versions = new HashMap<>();
 
-    /** @param subscriptions the {@code subscriptionDataSet} of a heartbeat */
+    /**
+     * Reads the subscription version of each topic from a heartbeat.
+     *
+     * @param subscriptions the heartbeat's {@code subscriptionDataSet}
+     */
     SubscriptionVersions(List<RemotingJson> subscriptions) {
         for (RemotingJson entry : subscriptions) {
             long version = version(entry);
@@ -49,8 +53,9 @@ final class SubscriptionVersions {
     }
 
     /**
-     * Asks the client for its current subscription, and adopts the version if the filter is unchanged. Clients also
-     * raise the version at each rebalance, and their next heartbeat may be 30 seconds away.
+     * Asks the client for its current subscription, and accepts the subscription's newer version number if the filter
+     * is unchanged. This is needed because clients also raise the version at each rebalance, and their next heartbeat
+     * may be 30 seconds away.
      */
     void refresh(RemotingConnection connection, String group, String topic, RawFilterExpression known) {
         if (!connection.isWritable() || !asking.compareAndSet(false, true)) {
@@ -71,7 +76,10 @@ final class SubscriptionVersions {
         versions.merge(topic, version, Math::max);
     }
 
-    /** Returns the subscriptions in a response. If it is invalid, pulls are rejected until the next heartbeat. */
+    /**
+     * Returns the subscriptions in a consumer's response to a query for its state. Returns none if the response is
+     * invalid; the consumer's pulls are then rejected until its next heartbeat.
+     */
     private static List<RemotingJson> subscriptionsIn(RemotingFrame response) {
         if (response.code() != SUCCESS || response.body().size() > RemotingRequest.TEXT_BYTES_MAX) {
             return List.of();

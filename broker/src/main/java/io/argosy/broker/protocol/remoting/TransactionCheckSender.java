@@ -23,8 +23,8 @@ final class TransactionCheckSender {
     private TransactionCheckSender() {}
 
     /**
-     * Decodes a transaction ID into the topic ID and the internal ID (ticket) of its half message. Returns empty for
-     * any other text.
+     * Decodes a transaction ID into the topic ID and the internal ID of the transaction's message. Returns empty if the
+     * text is not a transaction ID.
      */
     static Optional<RecallHandle> halfMessage(String transactionId) {
         return RecallHandle.decode(transactionId).filter(handle -> handle.dueMillis() == 0);
@@ -48,8 +48,8 @@ final class TransactionCheckSender {
             fields.put("msgId", id);
             fields.put("transactionId", id);
             fields.put("offsetMsgId", offsetId.text());
-            // Decompress the body, because a gRPC client may have sent the message compressed under this producer
-            // group's name.
+            // Decompress the body for the remoting producer. It is compressed if a gRPC client sent the message under
+            // this producer group's name.
             ByteString body = RemotingMessageCodec.read(
                     inflateOne(message), topic, properties, RemotingMessageCodec.HALF, own, offsetId);
             producer.sendOneWay(CHECK, fields, body);

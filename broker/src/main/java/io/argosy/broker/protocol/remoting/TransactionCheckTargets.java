@@ -30,7 +30,8 @@ record TransactionCheckTargets(
     private static final String GROUP = "classic producers of ";
 
     /**
-     * Returns the full name of the producer group of a half message; empty if no remoting client sent it.
+     * Returns the full name of the producer group that sent a transactional message; empty if the sender was not a
+     * remoting client.
      *
      * @param topic the full name of the topic
      */

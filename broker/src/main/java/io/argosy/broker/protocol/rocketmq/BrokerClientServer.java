@@ -55,7 +55,10 @@ import java.util.function.Supplier;
  */
 public final class BrokerClientServer implements AutoCloseable {
 
-    /** The maximum frame size between replicas: the largest request plus the relay's envelope. */
+    /**
+     * The maximum frame size for client calls that one replica forwards to another: the largest client request plus the
+     * forwarding envelope.
+     */
     public static final int RELAY_FRAME_BYTES_MAX = 8 << 20;
 
     private final ClientCallRouter router;
@@ -218,8 +221,8 @@ public final class BrokerClientServer implements AutoCloseable {
     }
 
     /**
-     * Returns the relay service for the peer port, which must authenticate callers and accept frames of
-     * {@link #RELAY_FRAME_BYTES_MAX}.
+     * Returns the service that receives the client calls forwarded by other replicas. It belongs on the peer port,
+     * which must authenticate callers and accept frames of {@link #RELAY_FRAME_BYTES_MAX}.
      */
     public ServerServiceDefinition relayService() {
         return relayService.definition();
@@ -235,7 +238,11 @@ public final class BrokerClientServer implements AutoCloseable {
         return statusChecks;
     }
 
-    /** @throws IOException if the client port cannot be bound */
+    /**
+     * Opens the client port, and starts reporting clients to the leader and polling it for transaction status checks.
+     *
+     * @throws IOException if the client port cannot be bound
+     */
     public void start() throws IOException {
         listener.start();
         reports.start();
@@ -252,7 +259,7 @@ public final class BrokerClientServer implements AutoCloseable {
         return listener.isOpen();
     }
 
-    /** Returns the total size of the calls that wait for a leader. */
+    /** Returns the total size of the client calls that are buffered until a leader is available. */
     public long heldBytes() {
         return router.heldBytes().taken();
     }

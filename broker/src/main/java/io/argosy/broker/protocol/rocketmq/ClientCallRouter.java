@@ -60,8 +60,9 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             return;
         }
         ClientConnection connection = call.connection();
-        // A denied remote client is checked on every call, even on a known connection. A name server forwards the calls
-        // of authenticated and unauthenticated clients over the same connection.
+        // Validate a client on its first call on a connection, but a denied remote client on every call. Its connection
+        // may already be known, because a name server forwards the calls of authenticated and unauthenticated clients
+        // over the same connection.
         if (identity.isRemoteDenied() || !parts.clients().touchAgain(client, connection)) {
             Optional<BrokerError> problem = parts.rights()
                     .identityError(identity)
@@ -88,8 +89,8 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     }
 
     /**
-     * Records the calls from which a consumer's shutdown is detected. The detection is needed because a closing
-     * consumer may wait for its pending receive calls.
+     * Watches for the calls that show whether a consumer is shutting down. The broker then ends the consumer's long
+     * polls early, because a closing consumer may wait for them.
      */
     private void noteConsumer(IncomingCall call, AuthenticationResult identity, String client) {
         if (call.method() != ClientRpcMethod.QUERY_ASSIGNMENT
@@ -112,7 +113,8 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             return known;
         }
         LeaderCallDispatcher lane = lanes.computeIfAbsent(connection, c -> new LeaderCallDispatcher(this));
-        // If two first calls race, the callback is registered twice, which is harmless.
+        // If two threads race on a connection's first calls, this close callback is registered twice, which is
+        // harmless.
         connection.onClosed(() -> {
             lanes.remove(connection, lane);
             lane.close();
@@ -121,8 +123,8 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     }
 
     /**
-     * Called after clients were told to connect elsewhere. Calls without a leader are then rejected immediately, so
-     * that clients retry at another replica.
+     * Called after the client port has closed and clients were told to connect elsewhere. From then on, calls are
+     * rejected immediately if there is no leader, so that clients retry at another replica.
      */
     void portClosed() {
         lanes.values().forEach(LeaderCallDispatcher::leave);

@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Limits the number of client IDs per connection and per user. Each client uses memory, and the registry does not track
- * clients beyond its total capacity. Thread-safe, but concurrent arrivals may slightly exceed a limit.
+ * Limits the number of client IDs per connection and per user. Each tracked client uses memory, and one caller could
+ * otherwise fill the client registry, which has a fixed capacity. Thread-safe, but concurrent arrivals may slightly
+ * exceed a limit.
  */
 final class ClientIdCountLimiter {
 

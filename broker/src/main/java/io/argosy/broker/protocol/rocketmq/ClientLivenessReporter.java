@@ -82,8 +82,8 @@ final class ClientLivenessReporter {
 
     private void report(View view, ReplicaId leader) {
         boolean everything = !reportedTo.equals(Optional.of(view));
-        // This report does not ask for transaction status checks. They are polled separately, because they would delay
-        // the response.
+        // This liveness report does not ask the leader for transaction status checks, which would delay the response.
+        // Those are polled separately.
         ClientReport report =
                 clients.report(everything).toBuilder().setTellsAsked(true).build();
         if (report.getSeenCount() == 0 && report.getGoneCount() == 0) {
