@@ -17,8 +17,8 @@ import io.argosy.broker.state.topic.TopicTable;
 import java.util.List;
 
 /**
- * The broker's state machine and all of its command appliers. The server and the simulator both assemble the state
- * here, so the simulator runs the production wiring.
+ * The broker's state machine and all components that apply its commands. The real server and the test simulator both
+ * build the state through this class, so the simulator tests the production wiring.
  */
 public record ReplicatedState(
         BrokerStateMachine machine,

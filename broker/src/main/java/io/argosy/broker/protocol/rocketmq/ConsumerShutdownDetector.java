@@ -7,14 +7,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Detects push consumers on one connection that are shutting down. A RocketMQ gRPC push consumer queries its queue
- * assignment every 5 s. On shutdown it stops these queries, waits for its pending receives, and only then announces its
- * termination. The receives of a consumer that misses a query are therefore completed early, with or without messages.
- * A consumer that was only late simply receives again.
+ * Detects that a push consumer on one connection is shutting down, so that its long polls do not delay the shutdown. A
+ * RocketMQ gRPC push consumer queries its queue assignment every 5 s. On shutdown it stops these queries, waits for its
+ * open receive calls, and only then announces its termination. When a consumer misses a query, its receive calls are
+ * therefore completed early, with or without messages. A consumer that was only late simply sends new receive calls.
  */
 final class ConsumerShutdownDetector {
 
-    /** The interval between assignment queries, plus an allowance for network delay. */
+    /**
+     * The time without a queue assignment query after which a consumer is presumed to be shutting down: the 5 s between
+     * queries, plus an allowance for network delay.
+     */
     private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5_050);
 
     private final MonotonicScheduler timers;
@@ -23,13 +26,16 @@ final class ConsumerShutdownDetector {
     /** The time of each active consumer's last assignment query, by client key. Guarded by this. */
     private final Map<String, Long> askedNanos = new HashMap<>(2);
 
-    /** @param answerReceives called on the timer thread with a consumer that has stopped querying */
+    /**
+     * @param answerReceives ends the open receive calls of the given consumer; called on the timer thread when that
+     *     consumer has stopped querying its queue assignment
+     */
     ConsumerShutdownDetector(MonotonicScheduler timers, Consumer<String> answerReceives) {
         this.timers = timers;
         this.answerReceives = answerReceives;
     }
 
-    /** Records an assignment query of the consumer. */
+    /** Records that the consumer has queried its queue assignment, which shows that it is not shutting down. */
     void queried(String client) {
         synchronized (this) {
             if (askedNanos.put(client, timers.nanoTime()) != null) {

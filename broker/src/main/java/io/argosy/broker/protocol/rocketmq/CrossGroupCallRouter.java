@@ -26,7 +26,7 @@ record CrossGroupCallRouter(
 
     @Override
     public void accept(IncomingCall call) {
-        // Sends name no broker group and are large, so they are not parsed for one.
+        // A send request does not name a broker group and may be large, so skip parsing it for a group name.
         if (call.method() == ClientRpcMethod.SEND_MESSAGE) {
             send(call);
             return;
@@ -71,8 +71,9 @@ record CrossGroupCallRouter(
     }
 
     /**
-     * Returns the broker group that takes over a client's sends, or empty if they must be stored here. The choice is
-     * stable per client, so that retries are deduplicated.
+     * Returns the broker group that takes over a client's sends while the local broker group is being drained, or empty
+     * if the messages must be stored locally. A client always gets the same group, so that its retries are
+     * deduplicated.
      */
     static Optional<BrokerGroup> substitute(RouteSource routes, String topic, String clientId) {
         List<TopicQueues> places = routes.places(topic);

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Records the most recent producers whose sends this replica has forwarded because its broker group is being drained.
- * Some clients never update their routes, and will fail once the group is removed. Thread-safe.
+ * Records the most recent producers whose sends this replica has forwarded to another broker group, because its own
+ * group is being drained for removal. Some clients never update their routes, and will fail once the drained group is
+ * removed. Thread-safe.
  */
 public final class DrainForwardedProducers {
 
@@ -18,7 +19,7 @@ public final class DrainForwardedProducers {
 
     private final InstantSource clock;
 
-    /** The time of each producer's last send, oldest first. */
+    /** The time of each producer's last forwarded send, by client ID, oldest first. */
     private final Map<String, Long> lastMillis = new LinkedHashMap<>();
 
     DrainForwardedProducers(InstantSource clock) {

@@ -31,8 +31,9 @@ public final class ErrorStatusMapper {
     }
 
     /**
-     * Returns the error of a response, or empty for a success. A code that the API lacks maps to a general one. The text
-     * is not changed, so it begins with the name of the original code.
+     * Converts the status of a RocketMQ response to a broker API error, or to empty for a success. A status code
+     * without an API equivalent becomes INTERNAL_ERROR or BAD_REQUEST. The error text is kept, so it still begins with
+     * the name of the original code.
      */
     static Optional<BrokerError> error(Status status) {
         if (status.getCode() == Code.OK) {

@@ -66,13 +66,14 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The broker API on any replica, for one remoting request: it encodes each call in the format that replicas use to forward
- * requests, and decodes the response (ADR 45). The {@link ClientCallRouter} runs the call on the leader, here or on another replica.
- * Admission, quotas, memory budgets, metrics and retries after a failover therefore apply as they do to gRPC clients.
+ * Implements the broker API on any replica, for one request of RocketMQ's remoting (TCP) protocol. Each API call is
+ * encoded in the format that replicas use to forward gRPC requests, and the response is decoded (ADR 45). The
+ * {@link ClientCallRouter} runs the call on the leader, which may be this replica. Admission, quotas, memory limits,
+ * metrics and retries after a failover therefore apply as they do to gRPC clients.
  *
- * <p>A call that gets no response, because of a timeout or a closed connection, fails the request directly.
+ * <p>If a call gets no response, because of a timeout or a closed connection, the remoting request fails directly.
  *
- * @param origin the request, whose connection and user the calls are attributed to
+ * @param origin the remoting request, whose connection and user the calls are attributed to
  */
 public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
 
@@ -88,8 +89,8 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
 
     @Override
     public void send(CallContext context, SendRequest request, Completion<SendResult> completion) {
-        // Add the serialized messages as unknown fields with the number of the messages field. This produces the same
-        // bytes as the real field, without parsing any message.
+        // The messages are already serialized. Adding them as unknown protobuf fields, under the field number of
+        // SendMessageRequest.messages, produces a valid request without parsing any message.
         Field.Builder messages = Field.newBuilder();
         request.messages().forEach(message -> messages.addLengthDelimited(UnsafeByteOperations.unsafeWrap(message)));
         UnknownFieldSet fields = remotingField(Field.newBuilder().addFixed64(request.senderId()))
@@ -106,7 +107,8 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
     private static void sent(SendMessageResponse response, Completion<SendResult> completion) {
         List<MessageResult> results = new ArrayList<>(response.getEntriesCount());
         for (SendResultEntry entry : response.getEntriesList()) {
-            // Older leaders report no topic number, or neither a topic number nor a queue ID.
+            // The location is the queue ID followed by the topic number. Leaders of older versions omit the topic
+            // number or both values.
             List<Long> location =
                     entry.getUnknownFields().getField(REMOTING_FIELD).getVarintList();
             results.add(new MessageResult(
@@ -120,7 +122,7 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
                     Optional.of(entry.getTransactionId()).filter(id -> !id.equals(entry.getMessageId())),
                     Optional.of(entry.getRecallHandle()).filter(handle -> !handle.isEmpty())));
         }
-        // A request that was rejected as a whole has no entries.
+        // If the leader rejected the whole request, there are no per-message results, so report the overall status.
         end(completion, results.isEmpty() ? response.getStatus() : Statuses.OK, new SendResult(results, 0));
     }
 
@@ -145,7 +147,10 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
         });
     }
 
-    /** Each response has one field: the status, a message or the next offset. Messages are neither parsed nor copied. */
+    /**
+     * Combines the streamed responses to a pull into one result. Each response has one field: the status, a message or
+     * the next offset. Messages are neither fully parsed nor copied.
+     */
     private static PullResult pulled(PullRequest request, List<ByteString> responses) throws IOException {
         List<DeliveredMessage> messages = new ArrayList<>();
         Status status = Statuses.OK;
@@ -286,7 +291,10 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
         call(context, ClassicGrpc.getBuryCopyMethod(), copy, completion, reply -> EmptyResult.DONE);
     }
 
-    /** Makes a call whose response has a field named status, and completes with the error or the decoded result. */
+    /**
+     * Calls a unary gRPC method on the leader, and passes the decoded result or the error to the completion. The
+     * method's response must have a field named "status".
+     */
     private <A extends MessageOrBuilder, R> void call(
             CallContext context,
             MethodDescriptor<?, A> method,

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Delivers the outcome of an API method to a gRPC call. It encodes all responses before it sends the first, so that a
- * corrupt message can still fail the call.
+ * Encodes the result of a broker API method as the responses of a gRPC call. All responses are encoded before the first
+ * is sent, so that a corrupt message can still fail the whole call.
  */
 final class GrpcResponseCallback<R> extends DelegatingResponseSink implements Completion<R> {
 

@@ -35,11 +35,11 @@ final class LeaderCallDispatcher {
     private final ClientCallRouter router;
     private final SerialRunner steps = new SerialRunner(this, this::nextStep);
 
-    /** The calls that are not dispatched, by arrival sequence number. */
+    /** The queue of calls that wait to be dispatched to the leader, keyed by arrival order. */
     private final TreeMap<Long, RoutedCall> waiting = new TreeMap<>();
     /**
-     * The queued calls that are not yet charged to the memory limit for calls that wait for a leader. The list may
-     * contain calls that have left the queue, which are skipped.
+     * The newly queued calls, whose size must still be charged to the memory limit if they have to wait for a leader.
+     * Calls that have left the queue in the meantime stay in this list and are skipped.
      */
     private final List<RoutedCall> notHeldYet = new ArrayList<>();
     /** The calls that this replica is executing as the leader. */
@@ -59,8 +59,8 @@ final class LeaderCallDispatcher {
     private boolean leaving;
 
     /**
-     * The leadership state in which a call last came back from the leader for a retry. Dispatching pauses until the
-     * backoff ends or the leadership changes.
+     * The term and leader at the time when a call last had to be retried. Dispatching pauses until the retry backoff
+     * ends or the term or leader changes.
      */
     private View pausedFor = View.NONE;
 
@@ -106,7 +106,10 @@ final class LeaderCallDispatcher {
         drain();
     }
 
-    /** Closes the relay stream after the connection has ended. gRPC has already cancelled the connection's calls. */
+    /**
+     * Closes the stream that forwards calls to the leader, after the client connection has ended. gRPC has already
+     * cancelled the client's calls.
+     */
     void close() {
         RelayStream open;
         synchronized (this) {
@@ -182,8 +185,9 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Removes the next call to dispatch: the oldest one, except that receives and pulls go last. Acknowledgements must
-     * reach a new leader first, or it would redeliver the acknowledged messages.
+     * Removes and returns the next call to dispatch: the oldest one, except that receives and pulls go last.
+     * Acknowledgements must reach a new leader before those calls, or the leader would redeliver the acknowledged
+     * messages.
      */
     private RoutedCall takeFirst() {
         RoutedCall routed = waiting.firstEntry().getValue();
@@ -299,7 +303,10 @@ final class LeaderCallDispatcher {
         return Optional.empty();
     }
 
-    /** Abandons the attempt and returns the call to its original position in the queue. */
+    /**
+     * Abandons an attempt to run a call at the leader, and returns the call to its original position in the dispatch
+     * queue.
+     */
     private void requeue(Attempt attempt, boolean outcomeUnknown) {
         RoutedCall routed = attempt.routed;
         attempt.abandoned = true;
@@ -309,7 +316,7 @@ final class LeaderCallDispatcher {
         routed.delayed = true;
         if (outcomeUnknown) {
             routed.outcomeUnknown = true;
-            // The call had reached a leader, so its timeout for waiting for a leader starts again.
+            // The call had reached a leader, so it may wait the full time again for the next leader.
             routed.holdBegun = false;
         }
         waiting.put(routed.sequence, routed);
@@ -317,7 +324,8 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Marks the start of the response. Returns false if the attempt is outdated, so that its response must be dropped.
+     * Records that a call has started to send its response. Returns false if the call has since ended or been retried,
+     * in which case the response of this attempt must be dropped.
      */
     synchronized boolean beginResponse(Attempt attempt) {
         if (attempt.routed.attempt != attempt) {
@@ -327,7 +335,10 @@ final class LeaderCallDispatcher {
         return true;
     }
 
-    /** Marks the call as complete. Returns false if the attempt is outdated, as {@link #beginResponse} does. */
+    /**
+     * Marks the attempt's call as complete. Returns false, and does nothing, if the call has since ended or been
+     * retried.
+     */
     synchronized boolean finish(Attempt attempt) {
         if (attempt.routed.attempt != attempt) {
             return false;
@@ -336,7 +347,10 @@ final class LeaderCallDispatcher {
         return true;
     }
 
-    /** Queues the call for the next leader, because the replica was not the leader or the outcome is unknown. */
+    /**
+     * Queues a call for a retry, because the replica that received it was not the leader or does not know whether the
+     * call took effect.
+     */
     void bounced(Attempt attempt, boolean outcomeUnknown) {
         synchronized (this) {
             if (attempt.routed.attempt != attempt) {
@@ -352,8 +366,8 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Handles the end of a relay stream: queues its unanswered calls again, and completes those with a partial
-     * response.
+     * Handles the end of a stream that forwarded calls to the leader. Unanswered calls are queued for a retry, and
+     * calls that have already sent part of their response are completed.
      */
     void streamEnded(RelayStream stream, Collection<Attempt> unanswered, boolean reachedLeader) {
         List<Attempt> cut = new ArrayList<>();
@@ -374,14 +388,14 @@ final class LeaderCallDispatcher {
                 }
             }
         }
-        // The client keeps the messages that it has already received.
+        // Complete the partly answered calls normally, so that the client keeps the messages it has already received.
         cut.forEach(attempt -> attempt.routed.call.complete());
         drain();
     }
 
     /**
-     * Pauses dispatching with exponential backoff, to avoid a busy loop while the presumed leader keeps returning
-     * calls. A leadership change ends the pause.
+     * Pauses dispatching with exponential backoff, to avoid a busy loop while calls to the presumed leader keep failing
+     * and being retried. A leadership change ends the pause.
      */
     private void pause() {
         View view = router.leadership().view();
@@ -414,9 +428,10 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Ends long polls early: cancels the receive calls at the leader and queues them again with no wait time. If the
-     * leader responds just as a call is cancelled, no messages are lost, because it recognizes the retry by its attempt
-     * ID. Cancelling is a separate step, so that the leader sees the cancellation before the retry.
+     * Ends the selected long polls early, by cancelling the receive calls at the leader and queuing them again with no
+     * wait time. If the leader responds just as a call is cancelled, no messages are lost, because the leader
+     * recognizes the retry by its attempt ID. The cancellations are sent before the retries are dispatched, so that the
+     * leader sees them in that order.
      */
     private Optional<Runnable> retryHurried() {
         List<Attempt> left = new ArrayList<>(hurried.size());
@@ -437,8 +452,8 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Ends the receives of a client that has announced its termination. The client ignores further messages, but may
-     * wait for its calls to end.
+     * Ends the open receive calls of a client that has announced its termination. Such a client ignores further
+     * messages, but may wait for its calls to end.
      */
     void endReceives(String client) {
         List<RoutedCall> open;
@@ -459,8 +474,8 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Abandons a call. Returns false if the call has ended, or if it is responding and {@code alsoWhileAnswering} is
-     * false.
+     * Stops routing a call and cancels it at the leader. Returns false, and does nothing, if the call has already
+     * ended, or if it has started to respond and {@code alsoWhileAnswering} is false.
      */
     private boolean abandon(RoutedCall routed, boolean alsoWhileAnswering) {
         Attempt attempt;

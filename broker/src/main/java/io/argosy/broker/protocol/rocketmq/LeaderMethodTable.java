@@ -22,7 +22,7 @@ public final class LeaderMethodTable {
 
     private LeaderMethodTable() {}
 
-    /** Returns the rows by bare method name. */
+    /** Returns all methods that only the leader serves, keyed by gRPC method name without the service prefix. */
     public static Map<String, LeaderOnlyRpcMethod> of(LeaderWiring layer) {
         LeaderMethodTable calls = new LeaderMethodTable();
         ProducerRpcMethods.register(calls, layer);
@@ -43,7 +43,7 @@ public final class LeaderMethodTable {
         rows.put(String.valueOf(method.getBareMethodName()), new LeaderOnlyRpcMethod(answers, messages, withoutLeader));
     }
 
-    @SuppressWarnings("unchecked") // The prototype is a request of the method.
+    @SuppressWarnings("unchecked") // The marshaller's prototype has the request type Q.
     <Q> void row(
             MethodDescriptor<Q, ?> method,
             LeaderRpcHandler.OfRequest<Q> answers,

@@ -1,10 +1,11 @@
 package io.argosy.broker.protocol.rocketmq;
 
 /**
- * A row of {@link LeaderMethodTable}: one gRPC method that only the leader serves.
+ * One gRPC method that only the leader serves; a row of {@link LeaderMethodTable}.
  *
- * @param handler the handler at the leader
- * @param messages determines which quotas of the user the call is charged to
+ * @param handler the handler that the leader runs for each call
+ * @param messages the direction in which a call carries messages, which selects the user quota that the call is charged
+ *     to
  */
 public record LeaderOnlyRpcMethod(LeaderRpcHandler handler, MessageFlow messages, NoLeaderResponse withoutLeader) {
 
@@ -13,13 +14,16 @@ public record LeaderOnlyRpcMethod(LeaderRpcHandler handler, MessageFlow messages
         NONE,
         IN,
         /**
-         * From the broker to the client. These responses may be large, so the client's acknowledgements are dispatched
-         * first.
+         * Messages flow from the broker to the client. Such responses may be large, so a client's acknowledgements are
+         * dispatched before these calls.
          */
         OUT
     }
 
-    /** The response if no leader accepted the call in time, or if the leader was lost during the call. */
+    /**
+     * The kind of response that a client gets if no leader accepted its call in time, or if the leader was lost during
+     * the call.
+     */
     public enum NoLeaderResponse {
         REPEAT,
         /** An error that makes RocketMQ clients retry the send. */
@@ -28,7 +32,7 @@ public record LeaderOnlyRpcMethod(LeaderRpcHandler handler, MessageFlow messages
         NO_MESSAGE
     }
 
-    /** Returns this row with another handler, usually one that wraps the current handler. */
+    /** Returns a copy of this method definition with another handler, usually one that wraps the current handler. */
     public LeaderOnlyRpcMethod with(LeaderRpcHandler before) {
         return new LeaderOnlyRpcMethod(before, messages, withoutLeader);
     }

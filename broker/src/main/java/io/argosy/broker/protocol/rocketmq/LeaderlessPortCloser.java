@@ -18,19 +18,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the client port open only while this replica can reach a leader (D7). After five seconds without a leader, it
- * sends GOAWAY so that clients move to other replicas, and it reopens the port when a leader is known. A leader that
- * has lost its majority closes the port within a second if the others can elect a successor. The port is also closed
- * while a restarted replica lags far behind.
+ * Keeps the client port open only while this replica can reach a leader (D7). After five seconds without a leader, the
+ * port closes and HTTP/2 GOAWAY moves clients to other replicas. The port reopens when a leader is known. A leader that
+ * has lost its majority closes the port within a second if the other replicas can elect a successor. The port is also
+ * closed while a restarted replica lags far behind.
  */
 public final class LeaderlessPortCloser implements AutoCloseable {
 
-    /** The time without a leader after which the port closes. Elections take far less. */
+    /** The time without a leader after which the client port closes. A normal election takes far less time. */
     static final Duration LEADERLESS_MAX = Duration.ofSeconds(5);
 
     /**
-     * The time after which the port closes on a leader that has lost its majority. Together with the preceding election
-     * timeout, it stays under two seconds.
+     * The time after which a former leader that has lost contact with its majority closes its client port. Detecting
+     * the loss takes one election timeout, and the two delays together stay under two seconds.
      */
     static final Duration ISOLATED_LEADER_MAX = Duration.ofMillis(800);
 
@@ -42,7 +42,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
 
     private static final long REOPEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The check interval while the replica catches up. */
+    /** How often a restarted replica checks whether it has caught up enough to open its client port. */
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final Logger log = LoggerFactory.getLogger(LeaderlessPortCloser.class);
@@ -54,7 +54,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     private final Runnable endStreams;
     private final MonotonicScheduler timers;
 
-    // Guarded by this, because start and close are called on other threads than the timer actions.
+    // The following fields are guarded by this, because start(), close() and timer actions run on different threads.
     private InetSocketAddress address;
     private Optional<Server> open = Optional.empty();
     private final List<Server> closing = new ArrayList<>();
@@ -132,8 +132,8 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     }
 
     /**
-     * Opens or closes the port as needed. Runs only after a leadership change or at a deadline, so an idle broker does
-     * not wake up.
+     * Opens or closes the client port, depending on whether a leader is known and this replica has caught up. Runs only
+     * after a leadership change or at a deadline, so an idle broker does not wake up.
      */
     private synchronized void check() {
         if (stopped) {

@@ -65,7 +65,10 @@ final class LocalResponseSink implements ResponseSink {
         action.run();
     }
 
-    /** Runs the cancellation actions. Call this once when the attempt is abandoned, without holding a lock. */
+    /**
+     * Runs the actions registered with {@link #onCancel}. Call this once, without holding a lock, when the client call
+     * is cancelled or must be retried.
+     */
     void abandoned() {
         List<Runnable> actions;
         synchronized (whenAbandoned) {

@@ -32,7 +32,10 @@ import java.util.OptionalLong;
 /** Translates the gRPC methods of consumers that read by offset to {@link PullByOffsetApi} and {@link ConsumerOffsetApi}. */
 public record PullHandlers(PullByOffsetApi reads, ConsumerOffsetApi offsets, DeliveredMessageEncoder encoder) {
 
-    /** The unknown field that marks a request which a replica makes for a remoting consumer. */
+    /**
+     * The number of an extra protobuf field, outside RocketMQ's schema. A replica sets it on the requests that it makes
+     * on behalf of a consumer that uses the remoting protocol.
+     */
     static final int REMOTING_FIELD = 1000;
 
     public void pull(CallContext context, PullMessageRequest request, ResponseSink sink) {
@@ -83,7 +86,8 @@ public record PullHandlers(PullByOffsetApi reads, ConsumerOffsetApi offsets, Del
             case BEGINNING -> new OffsetQuery(queue, Position.BEGINNING, time);
             case END -> new OffsetQuery(queue, Position.END, time);
             case TIMESTAMP -> new OffsetQuery(queue, Position.TIMESTAMP, time);
-            // An unknown policy gets the same error as a missing time, after the permission check.
+            // Treat an unknown policy as a timestamp query without a timestamp, which the broker API rejects after
+            // checking permissions.
             case UNRECOGNIZED -> new OffsetQuery(queue, Position.TIMESTAMP, OptionalLong.empty());
         };
         Completion<Long> completion = sink.unary(offset -> QueryOffsetResponse.newBuilder()
@@ -93,7 +97,10 @@ public record PullHandlers(PullByOffsetApi reads, ConsumerOffsetApi offsets, Del
         offsets.find(context, query, completion);
     }
 
-    /** Saturates, because a client can send any number of seconds. */
+    /**
+     * Converts a protobuf timestamp to epoch milliseconds. The seconds are clamped to avoid overflow, because a client
+     * can send any value.
+     */
     private static long millis(Timestamp time) {
         return Math.max(0, Math.min(time.getSeconds(), 1_000_000_000_000L)) * 1000 + time.getNanos() / 1_000_000;
     }

@@ -26,9 +26,10 @@ final class ReceiveAndPullFieldCodec {
     }
 
     /**
-     * Returns the requested number of messages, capped at the client's limit.
+     * Returns the number of messages that the client requested, capped at the maximum batch size for its kind of
+     * client.
      *
-     * @param rocketMqMax the limit unless the caller is the Argosy Java client
+     * @param rocketMqMax the maximum batch size for all clients except the Argosy Java client
      */
     static int batchSize(int asked, CallContext context, int rocketMqMax) {
         boolean argosyClient = context.userAgent().toLowerCase(Locale.ROOT).startsWith("argosy");
@@ -39,13 +40,19 @@ final class ReceiveAndPullFieldCodec {
         return given ? duration(timeout) : ReadLimits.WAIT_MAX;
     }
 
-    /** Truncates to milliseconds and saturates, because a client can send any number of seconds. */
+    /**
+     * Converts a protobuf duration, truncated to milliseconds. The seconds are clamped to avoid overflow, because a
+     * client can send any value.
+     */
     static Duration duration(com.google.protobuf.Duration duration) {
         long seconds = Math.max(-1_000_000_000L, Math.min(duration.getSeconds(), 1_000_000_000L));
         return Duration.ofMillis(seconds * 1000 + duration.getNanos() / 1_000_000);
     }
 
-    /** Returns the responses for the status and the messages, in a list to which the caller adds the last response. */
+    /**
+     * Returns the streamed responses of a receive or pull call: first the status, then one response per message. The
+     * list is mutable, so that the caller can append a final response.
+     */
     static List<ByteString> responses(
             ByteString status, List<DeliveredMessage> messages, DeliveredMessageEncoder encoder) {
         List<ByteString> responses = new ArrayList<>(messages.size() + 2);

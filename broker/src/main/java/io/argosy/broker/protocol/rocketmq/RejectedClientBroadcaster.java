@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies the other replicas of a rejected client before the client gets the error, because the client may ask any
+ * Tells the other replicas why a client was rejected, before the client gets its error. The client may then ask any
  * replica for the reason.
  */
 record RejectedClientBroadcaster(
@@ -25,7 +25,10 @@ record RejectedClientBroadcaster(
 
     private static final Logger log = LoggerFactory.getLogger(RejectedClientBroadcaster.class);
 
-    /** The maximum wait for the other replicas. Client timeouts are three seconds or more. */
+    /**
+     * The maximum time to wait for the other replicas to confirm the notification. It is well below client timeouts,
+     * which are three seconds or more.
+     */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     @Override

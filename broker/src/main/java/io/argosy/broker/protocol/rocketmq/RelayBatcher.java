@@ -14,10 +14,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Combines the frames that one end of a relay stream writes during one event-loop turn into one gRPC message, in order.
- * No frame waits for a timer. Frames are written one by one until the other end has announced that it reads batches.
+ * Batches the frames (requests or responses) on a stream that forwards client calls from a follower to the leader. The
+ * frames written during one event-loop turn become one gRPC message, in order, and no frame waits for a timer. Frames
+ * are sent one by one until the peer has announced that it can read batches.
  *
- * <p>The caller of every method must hold the lock.
+ * <p>The caller of every method must hold the lock that was passed to the constructor.
  */
 final class RelayBatcher<F extends MessageLite> {
 
@@ -46,7 +47,7 @@ final class RelayBatcher<F extends MessageLite> {
         this.stream = stream;
     }
 
-    /** Records that the other end reads batches. */
+    /** Turns batching on, after the replica at the other end of the stream has announced that it can read batches. */
     void enable() {
         enabled = true;
     }
@@ -89,7 +90,10 @@ final class RelayBatcher<F extends MessageLite> {
         stream.accept(message);
     }
 
-    /** Parses one frame of a batch. The result is a copy, so that a long poll does not keep its batch in memory. */
+    /**
+     * Parses one frame (a forwarded request or response) of a batch. The result is a copy, so that a long-polling
+     * request does not keep the whole batch in memory.
+     */
     static <F> F unpack(ByteString frame, Parser<F> parser) {
         try {
             return parser.parseFrom(frame);

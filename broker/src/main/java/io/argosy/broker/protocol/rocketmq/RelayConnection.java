@@ -18,7 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The connection to another replica's peer port, shared by the relay streams of all client connections. */
+/**
+ * The gRPC connection to another replica's peer port. All streams that forward client calls to that replica share it.
+ */
 final class RelayConnection implements AutoCloseable {
 
     private static final MethodDescriptor<RelayRequest, RelayResponse> FORWARD =
@@ -34,7 +36,7 @@ final class RelayConnection implements AutoCloseable {
 
     private final ManagedChannel channel;
     private final PeerProver prover;
-    // Guarded by this, because the streams of many connections open and fail concurrently.
+    // The current authentication handshake. Guarded by this, because many streams open and fail concurrently.
     private @Nullable CompletableFuture<Void> proof;
 
     RelayConnection(ManagedChannel channel, PeerProver prover) {

@@ -5,12 +5,12 @@ import java.time.Duration;
 /**
  * The limits for client calls that wait at a replica until a leader is available (D16).
  *
- * @param holdMax how long a call waits for a leader; 2.5 s by default. RocketMQ gRPC clients time out after 3 s
- * @param deadlineMargin a waiting call is answered at least this long before its deadline; 500 ms by default
- * @param heldBytesMax the total size of all requests that wait for a leader; 32 MiB by default
- * @param pauseMin the initial backoff before a call that the leader returned is retried at the same leader; 10 ms by
- *     default, doubled on each retry
- * @param pauseMax the maximum backoff; 40 ms by default
+ * @param holdMax how long a call waits for a leader; 2.5 s by default, because RocketMQ gRPC clients time out after 3 s
+ * @param deadlineMargin the minimum time before its deadline at which a waiting call is answered; 500 ms by default
+ * @param heldBytesMax the maximum total size of all requests that wait for a leader; 32 MiB by default
+ * @param pauseMin the initial backoff before a call is retried at the same leader; 10 ms by default, doubled on each
+ *     retry
+ * @param pauseMax the maximum retry backoff; 40 ms by default
  */
 public record RelayLimits(
         Duration holdMax, Duration deadlineMargin, long heldBytesMax, Duration pauseMin, Duration pauseMax) {

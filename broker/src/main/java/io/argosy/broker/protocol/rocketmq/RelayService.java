@@ -56,8 +56,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     private static final Logger log = LoggerFactory.getLogger(RelayService.class);
 
     /**
-     * The maximum time that a call waits for this replica to start serving. Afterwards the follower must route it
-     * again.
+     * The maximum time that a forwarded call waits for this replica to start serving as the newly elected leader.
+     * Afterwards the call is returned to the follower, which routes it again.
      */
     private static final long ARRIVING_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -100,7 +100,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
         ClientReportAck.Builder ack = ClientReportAck.newBuilder().setNotLeader(!leading);
         if (leading && (report.getProducerTopicsCount() > 0 || report.getAskedCount() > 0 || !report.getTellsAsked())) {
-            // Without a cancel handler, a late response would throw on the thread that looks up status checks.
+            // Register a no-op cancel handler. Otherwise, responding after the follower has cancelled would throw on
+            // the thread that looks up transaction status checks.
             ((ServerCallStreamObserver<ClientReportAck>) answer).setOnCancelHandler(() -> {});
             questions.next(report, next -> answer(answer, ack.addAllQuestions(next)));
         } else {
@@ -138,7 +139,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         // This object's lock guards the following fields and all writes to the stream.
         private final RelayBatcher<RelayResponse> batcher;
         private final Map<Long, RelaySink> open = new HashMap<>();
-        /** The calls in arrival order that wait for {@link #drain}, or for this replica to start serving. */
+        /**
+         * The forwarded calls that have not been dispatched yet, in arrival order. They wait for the next
+         * {@link #drain}, or for this replica to start serving as the leader.
+         */
         private final ArrayDeque<QueuedCall> arrived = new ArrayDeque<>();
         /** The forwarded calls with a large response that the client has not read yet. */
         private final Map<Long, RelaySink> unread = new HashMap<>();
@@ -148,8 +152,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private boolean ended;
 
         /**
-         * The last forwarded call that included its caller's identity, without the request bytes. Later calls that omit
-         * the identity have the same caller. Only {@link #receive} uses this field.
+         * The last forwarded request that included its client's identity, without the payload. Later requests that omit
+         * the identity come from the same client. Only {@link #receive} uses this field.
          */
         private RelayRequest named = RelayRequest.getDefaultInstance();
 
@@ -157,8 +161,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
         InboundStream(ServerCallStreamObserver<RelayResponse> responses) {
             this.responses = responses;
-            // Flush on this event loop. That costs no extra thread switch, because gRPC would pass each write to this
-            // loop anyway.
+            // Flush batched responses on the current Netty event loop. That costs no extra thread switch, because gRPC
+            // would pass each write to this loop anyway.
             Executor loop = EventLoops.current().orElse(Runnable::run);
             this.batcher = new RelayBatcher<>(
                     this,
@@ -224,8 +228,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         /**
-         * Returns whether the call should wait: the follower considers this replica the leader, and this replica knows
-         * no other leader yet.
+         * Returns whether a forwarded call should wait because this replica may be about to serve as the leader: the
+         * follower already considers it the leader, and it knows of no other leader.
          */
         private boolean mayServeSoon(QueuedCall first) {
             long leftNanos = first.atNanos + ARRIVING_NANOS_MAX - timers.nanoTime();
@@ -268,14 +272,14 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             }
             LeaderOnlyRpcMethod called = parts.leaderCalls().get(request.getMethod());
             if (called == null) {
-                // The two replicas run different versions.
+                // The follower forwarded a method that this leader does not know, so the two run different versions.
                 sink.fail(Status.UNIMPLEMENTED.withDescription("the leader does not know " + request.getMethod()));
                 return;
             }
             AuthenticationResult identity = new AuthenticationResult(caller.getUser(), caller.getUserProblem());
             String client = ClientKey.of(identity, caller.getClientId());
             if (!clients.touchAgain(client, this)) {
-                // The follower may run an older version that forwards calls of unauthenticated clients.
+                // Check the client's identity again, because followers of older versions forward unauthenticated calls.
                 Optional<BrokerError> nonMember = parts.rights().identityError(identity);
                 if (nonMember.isPresent()) {
                     sink.reject(nonMember.get());
@@ -310,7 +314,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         /**
-         * Records a new client on this stream. The stream ends together with the client's connection to the follower.
+         * Records a client whose calls arrive on this forwarding stream. When the stream ends, the client counts as
+         * disconnected, because the stream lives as long as the client's connection to the follower.
          */
         private void called(String client) {
             synchronized (this) {
@@ -330,7 +335,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             return Optional.ofNullable(unread.remove(callId));
         }
 
-        /** @param last whether this frame ends the call */
+        /**
+         * Sends one response frame of a forwarded call to the follower, unless the call or the stream has ended.
+         *
+         * @param last whether this frame ends the call
+         */
         void write(RelaySink sink, RelayResponse.Builder frame, boolean last) {
             synchronized (this) {
                 if (ended || open.get(sink.callId) != sink) {
@@ -385,7 +394,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private final RelayRequest request;
         private final String user;
         private final long callId;
-        /** The bytes reserved from the request memory budget; 0 if the budget was exhausted. */
+        /**
+         * The bytes that this call reserved from the leader's memory limit for client requests; 0 if that limit was
+         * exhausted.
+         */
         private final int requestBytes;
 
         private final AtomicBoolean requestOver = new AtomicBoolean();

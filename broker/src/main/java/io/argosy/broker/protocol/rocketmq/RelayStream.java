@@ -50,7 +50,10 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private boolean ended;
     private int deferredCredits;
     private boolean leaderKeepsCaller;
-    /** The context of the last call that included its caller's identity. */
+    /**
+     * The context of the last forwarded call that included its client's identity. Later calls of the same client omit
+     * the identity.
+     */
     private @Nullable CallContext named;
 
     private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
@@ -90,15 +93,16 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 started.cancel("not needed any more", null);
                 return;
             }
-            // Publish the call only now, because gRPC forbids using a call before it has started.
+            // Make the gRPC call visible to other threads only now, because gRPC forbids using a call before it has
+            // started.
             call = started;
         }
         lane.drain();
     }
 
     /**
-     * Returns whether a request can be sent without buffering. If not, the call stays in the dispatcher's queue, where
-     * it is certain that the leader has not received it.
+     * Returns whether a request can be sent to the leader without buffering. Until then, client calls stay in the
+     * dispatcher's queue, where the leader has certainly not received them.
      */
     boolean ready() {
         ClientCall<RelayRequest, RelayResponse> started = call;
@@ -128,7 +132,10 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         lane.bounced(attempt, false);
     }
 
-    /** Adds the caller's identity unless it equals that of the previous call. Most connections have only one client. */
+    /**
+     * Adds the client's identity to a forwarded request, or only a "same caller" flag if the previous request had the
+     * same identity. Most connections have only one client.
+     */
     private synchronized RelayRequest.Builder withCaller(RelayRequest.Builder request, CallContext context) {
         if (leaderKeepsCaller && named != null && named.hasCallerOf(context)) {
             return request.setSameCaller(true);
@@ -144,7 +151,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 .setUserProblem(context.identity().problem());
     }
 
-    /** Tells the leader to cancel an abandoned attempt. */
+    /** Tells the leader to cancel a forwarded call whose response is no longer needed. */
     synchronized void cancel(Attempt attempt) {
         for (Map.Entry<Long, Attempt> entry : unanswered.entrySet()) {
             if (entry.getValue() == attempt) {
@@ -202,7 +209,11 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         request(1);
     }
 
-    /** @param unfinished the attempts that have received a response in this message, and expect more */
+    /**
+     * Handles one response frame from the leader.
+     *
+     * @param unfinished collects the forwarded calls that have received part of their response and expect more
+     */
     private void receive(RelayResponse response, List<Attempt> unfinished) {
         Attempt attempt = take(response);
         unfinished.remove(attempt);
@@ -230,7 +241,10 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         end(status, status.getCode() != Status.Code.UNAUTHENTICATED);
     }
 
-    /** Returns the attempt that the response belongs to; null if the attempt was abandoned. */
+    /**
+     * Returns the forwarded call that a response frame belongs to, or null if that call was abandoned. The call is
+     * removed from the unanswered calls if this is its last frame.
+     */
     private synchronized @Nullable Attempt take(RelayResponse response) {
         leaderKeepsCaller |= response.getKeepsCaller();
         if (response.getReadsBatches()) {
@@ -296,7 +310,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 return;
             }
             ended = true;
-            // The order does not matter, because the dispatcher puts these calls back in arrival order.
+            // The order of the unanswered calls does not matter, because the dispatcher requeues them in arrival order.
             left = new ArrayList<>(unanswered.values());
             unanswered.clear();
             under = proof;

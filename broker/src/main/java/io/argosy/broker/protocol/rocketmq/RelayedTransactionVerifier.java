@@ -11,15 +11,18 @@ import io.argosy.wire.protocol.ClientRpcMethod;
 import java.util.function.Consumer;
 
 /**
- * Verifies the commits and rollbacks that a name server relays for a remoting producer, together with the producer's
- * signature. That signature never expires and could be replayed, so it is accepted only for the transaction and the
- * outcome that the producer signed.
+ * Verifies transaction commits and rollbacks that a name server forwards on behalf of a remoting producer. Such a call
+ * carries the producer's signature, which never expires and could be replayed. The signature is therefore accepted only
+ * for the transaction and the outcome that the producer signed.
  *
- * @param next takes all calls that are not rejected
+ * @param next receives all calls that are not rejected
  */
 record RelayedTransactionVerifier(Consumer<IncomingCall> next) implements Consumer<IncomingCall> {
 
-    /** Whether the caller is identified by a remoting signature. Such a call must pass {@link #accept}. */
+    /**
+     * Returns whether the call ends a transaction and is authenticated by a remoting producer's signature. Such a call
+     * must be verified by {@link #accept}.
+     */
     static boolean isRelayed(ClientRpcMethod method, ClientHeaders headers) {
         return method == ClientRpcMethod.END_TRANSACTION
                 && RemotingSignature.of(headers).isPresent();

@@ -41,7 +41,7 @@ public final class RemotingRpcMethods {
         calls.row(ClassicGrpc.getBuryCopyMethod(), buryCopy(layer.deadLetters()), MessageFlow.IN, REPEAT);
     }
 
-    /** Returns the handler of WatchMembers. */
+    /** Returns the handler of the WatchMembers RPC, a long poll for changes to the members of a consumer group. */
     public static LeaderRpcHandler.OfRequest<WatchMembersRequest> watchMembers(GroupMembershipApi members) {
         return (context, request, sink) -> members.watch(
                 context,
@@ -64,7 +64,7 @@ public final class RemotingRpcMethods {
                         .build()));
     }
 
-    /** Returns the handler of LockQueues. */
+    /** Returns the handler of the LockQueues RPC, which locks or unlocks queues for one member of a consumer group. */
     public static LeaderRpcHandler.OfRequest<LockQueuesRequest> lockQueues(QueueLockApi locks) {
         return (context, request, sink) -> {
             List<QueueName> queues = request.getQueuesList().stream()

@@ -23,7 +23,7 @@ public interface ResponseSink extends PendingRequest {
 
     void complete();
 
-    /** Returns the responses with which this call's method reports an error status. */
+    /** Encodes an error status as the response messages of this call's gRPC method, without sending them. */
     List<ByteString> errorResponses(Status status);
 
     /** Ends the call with an error status. */
@@ -37,12 +37,17 @@ public interface ResponseSink extends PendingRequest {
         refuse(ErrorStatusMapper.code(error.code()), error.text());
     }
 
-    /** Returns a completion that ends this call with the one response that the encoder builds from the result. */
+    /**
+     * Returns a callback for a broker API method. The callback encodes the result as one response and ends this call.
+     */
     default <R> Completion<R> unary(Function<R, MessageLite> encoder) {
         return streaming(result -> List.of(encoder.apply(result).toByteString()));
     }
 
-    /** Returns a completion that ends this call with the responses that the encoder builds from the result. */
+    /**
+     * Returns a callback for a broker API method. The callback encodes the result as a list of responses, sends them
+     * and ends this call.
+     */
     default <R> Completion<R> streaming(Function<R, List<ByteString>> encoder) {
         return new GrpcResponseCallback<>(this, encoder);
     }

@@ -26,8 +26,8 @@ public final class RetriedSendResponseRewriter {
     }
 
     /**
-     * Rewrites the response to an atomic send like {@link #of}. An invalid receipt handle error is kept, because the
-     * leader reports it only if no attempt took effect.
+     * Replaces an error in the response to a retried atomic send with a status that means "outcome unknown".
+     * INVALID_RECEIPT_HANDLE is kept, because the leader reports it only if no attempt took effect.
      */
     public static ByteString ofAtomicSend(ByteString response) {
         SendTogetherResponse answer = parse(SendTogetherResponse.parser(), response);

@@ -24,7 +24,7 @@ final class RoutedCall {
      * retried or the leader changes. It goes to DONE from either state when it is answered or cancelled.
      */
     enum State {
-        /** The call waits for a leader, or for the relay stream to become writable. */
+        /** The call waits for a leader, or for the stream to the leader to become writable. */
         WAITING,
         /** The call was passed to the leader, which may be this replica. */
         DISPATCHED,
@@ -70,7 +70,10 @@ final class RoutedCall {
     /** Whether the call was retried or had to wait for a leader. */
     boolean delayed;
 
-    /** Whether the leader must respond immediately, even without messages. */
+    /**
+     * Whether this receive call's long poll was cut short, so that the leader must respond immediately, even without
+     * messages.
+     */
     boolean waitsNoLonger;
 
     boolean holdBegun;
@@ -130,7 +133,10 @@ final class RoutedCall {
         return (long) request().size() + OVERHEAD_BYTES;
     }
 
-    /** Returns the context for a local dispatch. Most calls are not delayed and reuse their original context. */
+    /**
+     * Returns the call context for running the call on this replica. If the call was retried or had to wait for a
+     * leader, the context includes the time already waited.
+     */
     CallContext contextAt(LongSupplier nanoClock) {
         return delayed ? context.waited(waitedNanos(nanoClock.getAsLong())) : context;
     }
@@ -145,7 +151,8 @@ final class RoutedCall {
     }
 
     /**
-     * Returns the time at which the call is rejected if it starts to wait for a leader now and none becomes available.
+     * Returns the deadline of a wait for a leader that starts now. The call is rejected if there is still no leader at
+     * that time.
      */
     long holdEndNanos(long nowNanos, RelayLimits limits) {
         long patience = nowNanos + limits.holdMax().toNanos();
@@ -156,7 +163,9 @@ final class RoutedCall {
         return latest - patience < 0 ? latest : patience;
     }
 
-    /** Sends one response message to the client. Only the current attempt may call this. */
+    /**
+     * Sends one response message to the client. If the call was retried, only its latest attempt may use this method.
+     */
     void respond(ByteString response) {
         if (outcomeUnknown && method.messages() == MessageFlow.IN) {
             call.next(
@@ -196,16 +205,16 @@ final class RoutedCall {
     }
 
     /**
-     * Returns whether the client gives up on TOO_MANY_REQUESTS. The Python client does, but immediately retries a send
-     * after any other code.
+     * Returns whether the client stops retrying a send after TOO_MANY_REQUESTS. Only the Python client does; it retries
+     * immediately after any other code.
      */
     private boolean givesUpWhenBusy() {
         return context.language().equals("PYTHON");
     }
 
     /**
-     * Rejects the call so that the client tries another replica, which may be able to reach the leader. Clients retry a
-     * send immediately after the code used.
+     * Rejects the call because this replica has no leader, so that the client tries another replica. A send that was
+     * not executed gets HA_NOT_AVAILABLE, which clients retry immediately.
      */
     void rejectLeaving() {
         if (sends() && !outcomeUnknown) {
@@ -257,7 +266,7 @@ final class RoutedCall {
             return POLLING_DEFAULT_NANOS;
         }
         com.google.protobuf.Duration polling = receive.getLongPollingTimeout();
-        // Clamped: the client may send any number.
+        // Clamp the timeout, because the client may send any value.
         long seconds = Math.max(0, Math.min(POLLING_SECONDS_MAX, polling.getSeconds()));
         return Duration.ofSeconds(seconds, polling.getNanos()).toNanos();
     }

@@ -18,18 +18,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the users' rate quotas to the calls that send or receive messages. A call above the quota is delayed until
- * its deadline at most, so that the application slows down without an error: some RocketMQ clients do not retry a
- * rejected send. A call is rejected if it would miss its deadline, or if too many bytes of its user are waiting.
+ * Applies the users' rate quotas to the calls that send or receive messages. A call above the quota is delayed instead
+ * of rejected, because some RocketMQ clients do not retry a rejected send. The call is rejected only if the delay would
+ * exceed its deadline, or if its user's delayed calls already hold too many bytes.
  */
 public final class RpcQuotaThrottler {
 
     private static final Logger log = LoggerFactory.getLogger(RpcQuotaThrottler.class);
 
     /**
-     * The number of the repeated protobuf field that holds a request's messages, used to count them. In a BuryCopy
-     * (dead-letter) request, this field is the consumer group; it occurs once, which matches that request's single
-     * message.
+     * The protobuf field number of the messages in a send request. The occurrences of this field are counted for the
+     * message quota. A dead-letter (BuryCopy) request uses the same number for another field that occurs once, so it
+     * correctly counts as one message.
      */
     private static final int MESSAGES = 1;
 
@@ -87,7 +87,8 @@ public final class RpcQuotaThrottler {
             sink.reject(quota.reject(usedUp.get().quota()));
             return;
         }
-        // Charge before waiting, so that the next call waits longer than this one and the calls keep their order.
+        // Charge the quota before delaying the call, so that the user's next call is delayed longer and the calls keep
+        // their order.
         quota.take(TrafficDirection.IN, messages(request), request.size(), nowNanos);
         if (usedUp.isEmpty()) {
             call.handle(context, request, sink);
@@ -116,8 +117,8 @@ public final class RpcQuotaThrottler {
     }
 
     /**
-     * Serves the call once the quota allows it; other calls may go first. The call is rejected only at its deadline,
-     * because a rejected consumer retries immediately.
+     * Delays a receive or pull call until its user's quota is available again; other calls may overtake it. The call is
+     * rejected only at its deadline, because a rejected consumer would retry immediately.
      */
     private void fetchLater(UserQuota quota, Exhaustion usedUp, long endNanos, Runnable serve, ResponseSink sink) {
         long leftNanos = endNanos - timers.nanoTime();

@@ -46,7 +46,8 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
         List<ByteBuffer> messages = new ArrayList<>(1);
         long senderId = 0;
         CodedInputStream in = request.newCodedInput();
-        // Stop decoding at the first message beyond the limit, which is enough for the publisher to reject the request.
+        // Stop decoding once the request exceeds the maximum message count, because the publisher will reject it
+        // anyway.
         for (int tag = in.readTag();
                 tag != 0 && messages.size() <= ClientListenerFactory.MESSAGES_MAX;
                 tag = in.readTag()) {

@@ -31,7 +31,10 @@ final class SendResponseEncoder {
     private static final int ENTRY_OFFSET = 4;
     private static final int ENTRY_RECALL_HANDLE = 5;
 
-    /** For remoting clients only, written twice: the queue ID, then the topic number. */
+    /**
+     * The number of an extra protobuf field that tells remoting clients where a message was stored. The field has two
+     * values: the queue ID, then the topic number.
+     */
     private static final int ENTRY_LOCATION = 1000;
 
     private static final byte[] OK = Statuses.OK.toByteArray();
@@ -39,9 +42,9 @@ final class SendResponseEncoder {
     private SendResponseEncoder() {}
 
     /**
-     * Encodes one entry per message, in request order, each with its message ID.
+     * Encodes a send response with one result per message, in request order, each with its message ID.
      *
-     * @param tellsQueues whether the entries include the queue ID and the topic number
+     * @param tellsQueues whether each result includes the queue ID and the topic number, which remoting clients need
      */
     static ByteString of(SendResult result, boolean tellsQueues) {
         List<MessageResult> messages = result.messages();

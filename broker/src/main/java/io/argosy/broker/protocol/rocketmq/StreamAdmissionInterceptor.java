@@ -15,8 +15,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
 /**
- * Identifies the caller that opens a stream, and charges the stream to the caller's session memory. An unauthenticated
- * caller may send only small requests, enough to receive its error.
+ * Authenticates the caller that opens a gRPC stream, and charges the stream to that caller's memory limit for client
+ * sessions. An unauthenticated caller may send only small requests, which is enough to get an error response.
  */
 record StreamAdmissionInterceptor(ClientAuthorizer rights) implements ServerInterceptor {
 
@@ -30,7 +30,7 @@ record StreamAdmissionInterceptor(ClientAuthorizer rights) implements ServerInte
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata metadata, ServerCallHandler<Q, A> next) {
         ClientHeaders headers = ClientHeaders.of(metadata);
-        // Admin tools and older clients send no client ID.
+        // Reject an invalid client ID but accept a missing one, because admin tools and older clients send none.
         var problem = headers.idProblem().filter(status -> status.getCode() != Code.CLIENT_ID_REQUIRED);
         if (problem.isPresent()) {
             call.close(Status.INVALID_ARGUMENT.withDescription(problem.get().getMessage()), new Metadata());

@@ -26,24 +26,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers the leader's transaction status checks to locally connected producers. Checks rotate among the topic's
- * producers that belong to the user who sent the half message. A replica fetches only as many checks as its producers
- * accept, and reports which ones it delivered. No check is lost, and none waits in memory for an absent producer.
+ * Delivers transaction status checks, with which the leader asks whether to commit or roll back a message, to the
+ * producers connected to this replica. Checks rotate among the topic's producers that belong to the user who sent the
+ * message. A replica fetches only as many checks as its producers accept, and reports which ones it delivered. No check
+ * is lost, and none waits in memory for an absent producer.
  */
 public final class TransactionCheckDispatcher {
 
     private static final Logger log = LoggerFactory.getLogger(TransactionCheckDispatcher.class);
 
-    /** The delay before a busy producer is tried again. */
+    /** The delay before a transaction status check is offered again to a producer whose stream was busy. */
     private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /**
-     * The time without progress after which the remaining checks are dropped, so that they do not block others. The
-     * leader offers them again later.
+     * If producers accept no transaction status check for this long, the undelivered checks are dropped, so that they
+     * do not block newer ones. The leader offers the dropped checks again later.
      */
     private static final long STALL_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The maximum number of topics in one report, because the leader looks for checks in each of them. */
+    /**
+     * The maximum number of topics for which a replica requests transaction status checks at once. The limit bounds the
+     * leader's work, which grows with each topic.
+     */
     private static final int TOPICS_MAX = 10_000;
 
     private final TransactionCheckStreams producers;
@@ -61,7 +65,10 @@ public final class TransactionCheckDispatcher {
         source = Optional.of(given);
     }
 
-    /** Passes the status checks that the reporting replica can deliver now to the callback. Called on the leader. */
+    /**
+     * On the leader, finds the due transaction status checks for the producers that a replica lists in its report, and
+     * passes these checks to the callback.
+     */
     public void next(ClientReport report, Consumer<List<ProducerQuestion>> answer) {
         source.ifPresentOrElse(known -> known.next(report, answer), () -> answer.accept(List.of()));
     }
@@ -74,7 +81,7 @@ public final class TransactionCheckDispatcher {
                 : Set.copyOf(topics.stream().limit(TOPICS_MAX).toList());
     }
 
-    /** Returns the users of the connected producers of each given topic. */
+    /** Returns, for each given topic, the users that have a producer connected to this replica. */
     public List<TopicProducers> producers(Set<String> topics) {
         return producers.usersByTopic().entrySet().stream()
                 .filter(topic -> topics.contains(topic.getKey()))
@@ -86,10 +93,10 @@ public final class TransactionCheckDispatcher {
     }
 
     /**
-     * Sends the checks to connected producers as fast as they accept them. Call this on the timer thread, and only
-     * after the previous call has finished.
+     * Sends transaction status checks to connected producers as fast as the producers accept them. Call this on the
+     * timer thread, and only after the previous delivery has finished.
      *
-     * @param over receives the numbers of the checks that were written to a producer
+     * @param over called at the end with the sequence numbers of the checks that were sent to a producer
      */
     public void deliver(List<ProducerQuestion> questions, Consumer<List<Long>> over) {
         new Round(questions, over).go();
@@ -136,7 +143,8 @@ public final class TransactionCheckDispatcher {
 
     private OfferResult offer(ProducerQuestion question, List<String> ofTopic) {
         String user = question.getUser();
-        // Other users may be allowed to publish to the topic but not to read its messages.
+        // Ask only producers of the user who sent the message. The status check contains the message, and other users
+        // may be allowed to publish to the topic but not to read it.
         List<String> able = user.isEmpty()
                 ? ofTopic
                 : ofTopic.stream()
@@ -149,7 +157,7 @@ public final class TransactionCheckDispatcher {
             log.warn("cannot read the message for a transaction status check topic={}", question.getTopic(), e);
             return OfferResult.GONE;
         }
-        // The check contains the message, so the producer must still have its permission.
+        // The status check contains the message, so the producer must still have write permission for the topic.
         AccessClaim needs = AccessClaim.toWrite(question.getTopic());
         int first = turn.getAndIncrement() & Integer.MAX_VALUE;
         OfferResult best = OfferResult.GONE;

@@ -35,7 +35,10 @@ final class TransactionCheckPoller {
     private View askedFor = View.NONE;
 
     private List<Long> asked = List.of();
-    /** The number of the last received check, for older leaders that number their checks consecutively. */
+    /**
+     * The sequence number of the last transaction status check received. It is reported back for leaders of older
+     * versions, which number their checks consecutively.
+     */
     private long lastCheckNumber;
 
     private volatile boolean stopped;

@@ -12,7 +12,10 @@ import java.util.function.LongSupplier;
  */
 final class BacklogReadThrottle {
 
-    /** The interval at which the pause factor is recomputed. */
+    /**
+     * How often the throttle recomputes the ratio of pause time to work time for the threads that read backlogs from
+     * disk.
+     */
     static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /**
@@ -21,10 +24,13 @@ final class BacklogReadThrottle {
      */
     static final int GAIN_MIN = 4;
 
-    /** The CPU load up to which threads do not pause. */
+    /** The CPU load, from 0 to 1, up to which backlog reads are not throttled. */
     static final double EASY_LOAD = 0.35;
 
-    /** The ratio of pause time to work time at full CPU load. See {@code docs/reference/benchmarks.md}. */
+    /**
+     * The ratio of pause time to work time for a thread that reads backlogs at full CPU load. See
+     * {@code docs/reference/benchmarks.md}.
+     */
     static final int REST_MAX = 30;
 
     private final DoubleSupplier cpuLoad;
@@ -80,8 +86,8 @@ final class BacklogReadThrottle {
         double wanted = came == 0 || left < GAIN_MIN * came * readers.getAsLong()
                 ? 0
                 : REST_MAX * Math.max(0, load - EASY_LOAD) / (1 - EASY_LOAD);
-        // Average with the previous factor. Otherwise the throttle would oscillate between intervals without pauses and
-        // intervals without work.
+        // Smooth the pause-to-work ratio by averaging it with its previous value. Otherwise the throttle would
+        // oscillate between never pausing and hardly working.
         restFactor = (restFactor + wanted) / 2;
     }
 }

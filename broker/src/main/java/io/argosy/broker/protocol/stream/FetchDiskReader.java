@@ -11,9 +11,9 @@ import java.util.function.Function;
 /**
  * Loads the log entries of one Fetch response from disk. Not thread-safe.
  *
- * <p>Each disk read overwrites the thread's read buffer. A response points into that buffer for a single-queue entry,
- * so it cannot use another read after such an entry. Entries with batches of several queues are copied into the
- * {@link MultiQueueEntryCache} instead, so a response can combine them from several reads.
+ * <p>Each disk read overwrites the thread's read buffer. An entry with messages of a single queue is not copied out of
+ * that buffer, so no further disk read is possible once the response contains such an entry. Entries with batches of
+ * several queues are copied into the {@link MultiQueueEntryCache}, so a response can collect them from several reads.
  */
 final class FetchDiskReader {
 
@@ -32,7 +32,10 @@ final class FetchDiskReader {
     private boolean bufferInUse;
     private int sharedRuns;
 
-    /** @param log reads the entry at the first of the log indexes, and as many of the others as fit into the buffer */
+    /**
+     * @param log reads log entries by index: always the first requested entry, and as many further ones as fit into the
+     *     read buffer
+     */
     FetchDiskReader(
             List<ConsecutiveMessageRange> runs, MultiQueueEntryCache cache, Function<long[], List<LogEntry>> log) {
         this.runs = runs;
@@ -87,8 +90,8 @@ final class FetchDiskReader {
     }
 
     /**
-     * Returns the distinct log indexes of the entries that the response may still need, starting at the given position
-     * in its list of message runs.
+     * Returns the distinct log indexes to read from disk for the rest of the response, starting with the range of
+     * messages at the given list position.
      */
     private long[] indexesFrom(int position) {
         long[] indexes = new long[runs.size() - position];

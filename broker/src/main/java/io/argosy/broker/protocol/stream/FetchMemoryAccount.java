@@ -5,12 +5,12 @@ import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
 
 /**
- * Accounts for the memory of one Fetch stream: its pending requests and the responses that the client has not read.
- * Both count against the caller's part of the broker-wide memory limits. The stream's lock guards the counters.
+ * Accounts for the memory of one Fetch stream: its unanswered requests and the responses that the client has not read.
+ * Both count against the client's share of the broker-wide memory limits. The stream's lock guards the counters.
  */
 final class FetchMemoryAccount {
 
-    /** The estimated heap size of a pending request, excluding its names. */
+    /** The estimated heap size of an unanswered fetch request, in addition to its serialized size. */
     private static final int REQUEST_BYTES = 256;
 
     /**
@@ -25,10 +25,10 @@ final class FetchMemoryAccount {
     private long reservedBytes;
     private long unreadBytes;
 
-    /** @param user empty for a caller without a user */
+    /** @param user the user whose memory limits the stream counts against; empty for an anonymous client */
     FetchMemoryAccount(ClientConnection connection, String user) {
-        // All callers without a user share one memory limit. They may be unauthenticated, so opening more connections
-        // must not give them more memory.
+        // All anonymous clients share one memory limit, so that opening more connections does not give them more
+        // memory.
         this.sessions = user.isEmpty()
                 ? connection.limits().anonymousSessions()
                 : connection.limits().sessions().of(user);
@@ -47,7 +47,10 @@ final class FetchMemoryAccount {
         return hasRoomForRequests();
     }
 
-    /** Returns whether the stream may read another request. A stream can always have one pending request. */
+    /**
+     * Returns whether the unanswered requests fit into the reserved memory, so that the stream may read another
+     * request. A stream can always have one unanswered request.
+     */
     boolean hasRoomForRequests() {
         return pendingBytes <= reservedBytes;
     }
@@ -64,7 +67,10 @@ final class FetchMemoryAccount {
         return REQUEST_BYTES + request.getSerializedSize();
     }
 
-    /** Returns whether the caller's unread responses, on all of its streams and calls, leave room for another one. */
+    /**
+     * Returns whether the client may get another response. It may not while its unread responses, on all of its streams
+     * and calls, use up its share of the response memory.
+     */
     boolean hasRoomForResponse() {
         return !responses.isShareUsedUp();
     }
@@ -74,7 +80,10 @@ final class FetchMemoryAccount {
         responses.forceTake(bytes);
     }
 
-    /** Returns the bytes of unread responses, which the caller must pass to {@link #releaseUnread}. */
+    /**
+     * Resets the count of response bytes that the client has not read, and returns the old count. The caller must pass
+     * the result to {@link #releaseUnread}.
+     */
     long clearUnread() {
         long bytes = unreadBytes;
         unreadBytes = 0;

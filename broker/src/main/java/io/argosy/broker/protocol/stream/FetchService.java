@@ -32,12 +32,15 @@ import java.util.function.Supplier;
  */
 public final class FetchService implements AutoCloseable {
 
-    /** The extra space in a read buffer, for other log data between the entries of a response. */
+    /**
+     * The extra space in a disk read buffer. The log entries of one response need not be adjacent on disk, so a read
+     * also covers unrelated entries between them.
+     */
     private static final int BUFFER_SLACK_BYTES = 128 << 10;
 
     /**
-     * The divisor for the memory of Fetch responses. One response may use an eighth of the free response memory, and
-     * the buffer of one stream at most an eighth of the total.
+     * Limits Fetch streams to a fraction of the broker's memory for responses. One response may use an eighth of the
+     * free memory, and one stream may buffer at most an eighth of the total.
      */
     private static final int FREE_PARTS = 8;
 
@@ -111,7 +114,7 @@ public final class FetchService implements AutoCloseable {
         return stream;
     }
 
-    /** Returns the caller of a new stream. */
+    /** Returns the identity of the client that opens a stream. */
     StreamClientIdentity caller(ServerCall<?, ?> call, Metadata headers) {
         return new StreamClientIdentity(ClientHeaders.of(headers), identities, namespaces, ClientConnection.of(call));
     }
@@ -174,7 +177,10 @@ public final class FetchService implements AutoCloseable {
         sentBytes.add(bytes);
     }
 
-    /** Counts a response that was read from disk. The caller also calls {@link #sent}. */
+    /**
+     * Adds a response that was read from disk to the disk metric and to the backlog read throttle. The caller must also
+     * call {@link #sent}.
+     */
     void sentFromDisk(int bytes, long messages) {
         diskBytes.add(bytes);
         pace.sent(messages);
@@ -189,14 +195,14 @@ public final class FetchService implements AutoCloseable {
         }
     }
 
-    /** Pauses the calling disk thread in proportion to the work that it has just done. */
+    /** Throttles backlog reads by pausing the calling disk thread in proportion to the time that it has just worked. */
     void pause(long workNanos) {
         LockSupport.parkNanos(this, pace.pauseNanos(workNanos));
     }
 
     /**
-     * Returns the current response size limit. It shrinks while other clients hold much memory, so that active readers
-     * still progress.
+     * Returns the current size limit of a fetch response. The limit shrinks as the broker's memory for responses fills
+     * up, so that active readers still make progress.
      */
     int responseBytesMax() {
         return (int) layer.responseBudget().share(config.responseBytesMax(), FREE_PARTS);

@@ -93,12 +93,16 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private long timerAtNanos = Long.MAX_VALUE;
     private Optional<MonotonicScheduler.Handle> timer = Optional.empty();
 
-    // Only the current worker writes the following fields. The lock orders successive workers.
+    // Only the worker thread that currently serves this stream writes the following fields. The stream's lock makes the
+    // writes visible to the next worker.
     /** Whether the last response was read from disk, so that the next request runs on a disk thread. */
     private volatile boolean onDisk;
     /** Whether the request that was just served read from disk. */
     private boolean readDisk;
-    /** The moving average of the payload size of a run of messages that are consecutive in the log. */
+    /**
+     * The moving average of the bytes that one log entry contributes to a response. It is used to estimate how many
+     * entries the next response needs.
+     */
     private int runBytes = 16 << 10;
 
     private final class Request implements ParkedFetchRegistry.Waiter {
@@ -258,7 +262,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return true;
     }
 
-    // The following methods run on one worker at a time.
+    // The following methods run on worker threads, and only one worker serves a stream at a time.
 
     private void run() {
         long begunNanos = timers.nanoTime();
@@ -269,8 +273,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             Request next;
             synchronized (this) {
                 if (ended || ending || ready.isEmpty() || !call.isReady() || waitsForMemory()) {
-                    // Another worker may take over the stream from here on, so this worker must make no further
-                    // decisions.
+                    // Once running is false, another worker may take over the stream. Decide now, under the lock,
+                    // whether to close it.
                     running = false;
                     again = false;
                     close = ending && !ended;
@@ -307,7 +311,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
     }
 
-    /** Returns whether the caller has too many unread responses, and schedules another check if so. Under the lock. */
+    /**
+     * Returns whether the stream must wait because the client's unread responses use too much memory. If so, schedules
+     * a later check. The caller holds the lock.
+     */
     private boolean waitsForMemory() {
         if (memory.hasRoomForResponse()) {
             return false;
@@ -324,7 +331,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return true;
     }
 
-    /** Serves or parks the request. Returns false if the request must be repeated on a disk thread. */
+    /**
+     * Answers a fetch request, or sets it aside until messages arrive or a quota allows it. Returns false if the
+     * request needs a disk read and must be repeated on a disk thread.
+     */
     private boolean serve(Request request) {
         readDisk = false;
         FetchRequest ask = request.ask;
@@ -360,8 +370,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     /**
-     * Delays a request that exceeds a quota, and rejects it only when its wait time is over. An immediate response
-     * would make the client retry immediately.
+     * Delays a fetch request whose user has exceeded a quota, and rejects the request only when its long-polling time
+     * is over. An immediate rejection would make the client retry immediately.
      */
     private boolean throttle(Request request, UserQuota quota, Exhaustion usedUp, long nowNanos) {
         if (!request.slowed) {
@@ -377,8 +387,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     /**
-     * Returns the full name of the consumer group that reads, or an empty string. Older clients name the group only in
-     * their session, which the leader knows.
+     * Returns the full name of the consumer group that sent the fetch request, or an empty string for none. Older
+     * clients omit the group from the request, so it is looked up in their client session, which the leader knows.
      */
     private String group(FetchRequest ask) {
         if (ask.getGroup().isEmpty()) {
@@ -389,7 +399,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return ResourceNames.isToolGroup(ask.getGroup()) ? "" : caller.fullName(ask.getGroup());
     }
 
-    /** To the client, a paused consumer group looks like a queue without new messages. */
+    /** Handles a fetch request of a paused consumer group like a long poll on a queue without new messages. */
     private boolean paused(Request request) {
         long leftNanos = request.waitUntilNanos - timers.nanoTime();
         if (leftNanos > 0) {
@@ -430,7 +440,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         try {
             return read(request, cursor, lookup, bytesMax);
         } catch (TrimmedException | CorruptEntryException | NotCommittedException e) {
-            // While a snapshot is installed, the state is ahead of the entries that can be read.
+            // The queue index may point to log entries that this replica cannot read, for example while it installs a
+            // snapshot.
             return reject(request, cursor.unreadable());
         }
     }
@@ -504,7 +515,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         fetching.waiting().add(topicId, ask.getQueueId(), request);
         boolean came = cursor.isReady();
         synchronized (this) {
-            // The request may have timed out before it was registered.
+            // Keep waiting only if no message has arrived and the request did not time out while it was being
+            // registered.
             if (!came && parked.contains(request)) {
                 return true;
             }
@@ -514,7 +526,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return true;
     }
 
-    /** Sets the stream's single timer to the earliest deadline of the parked requests. The caller holds the lock. */
+    /**
+     * Makes the stream's single timer fire at the given long-poll deadline, unless it is already set to fire earlier.
+     * The caller holds the lock.
+     */
     private void armTimer(long atNanos, long leftNanos) {
         if (timer.isPresent() && timerAtNanos - atNanos <= 0) {
             return;

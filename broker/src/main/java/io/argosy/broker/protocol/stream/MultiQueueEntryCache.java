@@ -13,7 +13,8 @@ import java.util.Optional;
 final class MultiQueueEntryCache {
 
     /**
-     * The capacity, which amounts to about 8 MiB because the leader limits a multi-queue entry to 32 KiB of batches.
+     * The maximum number of cached log entries. They take about 8 MiB, because the leader limits a multi-queue entry to
+     * 32 KiB of batches.
      */
     static final int ENTRIES_MAX = 256;
 
@@ -24,7 +25,11 @@ final class MultiQueueEntryCache {
         return Optional.ofNullable(entries.get(logIndex));
     }
 
-    /** @param entry must not be a view of a buffer that is reused */
+    /**
+     * Caches a log entry, evicting the least recently used one if the cache is full.
+     *
+     * @param entry an entry that owns its bytes, not a view of a reused read buffer
+     */
     synchronized void put(LogEntry entry) {
         entries.put(entry.index(), entry);
         if (entries.size() > ENTRIES_MAX) {

@@ -25,9 +25,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An outgoing {@link FetchResponse}. The bytes equal those of the generated class, but stored commands are copied from
- * their log entries directly into the network buffer. The entries are no longer needed once gRPC's sendMessage has
- * returned.
+ * An outgoing {@link FetchResponse} with its own serializer. It produces the same bytes as the generated protobuf
+ * class, but copies the payloads of log entries directly into the network buffer. The entries are no longer needed once
+ * gRPC's sendMessage has returned.
  */
 final class OutboundFetchResponse {
 
@@ -164,7 +164,10 @@ final class OutboundFetchResponse {
             nextOffset = run.endOffset();
         }
 
-        /** Converts the entry to a format that clients can decode: a command that stores the messages of one queue. */
+        /**
+         * Converts a log entry, if necessary, to a format that clients can decode: a publish command with the messages
+         * of one queue.
+         */
         private LogEntry readable(ConsecutiveMessageRange run, LogEntry entry) {
             ByteBuffer payload = entry.payload();
             if (Command.kindOf(payload) == Command.Kind.RELEASE_COMPACT) {
@@ -184,11 +187,11 @@ final class OutboundFetchResponse {
         }
 
         /**
-         * Expands a compact batch into single messages, because clients do not read message groups from compact
-         * batches.
+         * Expands a compact batch (the batch format of the Argosy client) into individually encoded messages. Clients
+         * cannot read FIFO message groups from the compact format.
          */
         private PublishBatch singly(ConsecutiveMessageRange run, CompactBatch batch) {
-            // The leader has verified that the bodies can be decompressed.
+            // Decompression cannot fail, because the leader verified the message bodies before it stored the batch.
             CompactBatchExpander expansion =
                     new CompactBatchExpander(batch, batch.openBodies().orElseThrow(), topic);
             List<ByteBuffer> messages = new ArrayList<>(run.count());

@@ -8,12 +8,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntPredicate;
 
 /**
- * The parked fetch requests of each queue, which are woken when a message arrives. Thread-safe; waking only schedules
- * work on another thread.
+ * Tracks the long-polling fetch requests that wait at the end of each queue, and wakes them when a message arrives.
+ * Thread-safe; waking only schedules work on another thread.
  */
 final class ParkedFetchRegistry implements QueueAppendListener {
 
-    /** A parked request. It is woken at most once per registration. */
+    /** A fetch request that waits for new messages. It is woken at most once per registration. */
     interface Waiter {
         void wake();
     }

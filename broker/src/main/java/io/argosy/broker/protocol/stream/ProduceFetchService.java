@@ -87,7 +87,10 @@ public final class ProduceFetchService implements LongLivedStreamService {
                 .build();
     }
 
-    /** Ends each current and future stream once it has no request in flight, for a graceful shutdown. */
+    /**
+     * Starts a graceful shutdown: every stream, including any opened later, ends as soon as it has no request in
+     * flight.
+     */
     public void end() {
         ending = true;
         endStreams();
@@ -99,7 +102,7 @@ public final class ProduceFetchService implements LongLivedStreamService {
         fetching.endStreams();
     }
 
-    /** Returns the total size of the batches in flight, for metrics. */
+    /** Returns the total bytes of the produce requests that have been received but not yet answered, for metrics. */
     public long inFlightBytes() {
         return inFlightBytes.get();
     }
@@ -126,7 +129,10 @@ public final class ProduceFetchService implements LongLivedStreamService {
         return expansions;
     }
 
-    /** Returns the memory limit for one user's throttled requests, which leaves memory for other users. */
+    /**
+     * Returns how many bytes of one user's requests may wait for a rate quota. The limit keeps a throttled user from
+     * taking the request memory of other users.
+     */
     public long throttledBytesMax() {
         return Math.min(ProduceLimits.DEFAULT.streamBytesMax(), requests.max() / SLOWED_PARTS);
     }
@@ -135,7 +141,10 @@ public final class ProduceFetchService implements LongLivedStreamService {
         return meter;
     }
 
-    /** Reserves request memory for the user. Returns false if the budget is exhausted. */
+    /**
+     * Reserves memory for one of the user's produce requests. Returns false if the memory limit for client requests
+     * would be exceeded.
+     */
     boolean take(String user, int bytes) {
         if (!requests.of(user).take(bytes)) {
             return false;

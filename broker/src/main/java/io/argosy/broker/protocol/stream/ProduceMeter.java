@@ -4,6 +4,10 @@ package io.argosy.broker.protocol.stream;
 @FunctionalInterface
 public interface ProduceMeter {
 
-    /** @param code the numeric value of an apache.rocketmq.v2.Code */
+    /**
+     * Records that the broker has answered one batch of a producer.
+     *
+     * @param code the batch's status, as the numeric value of an apache.rocketmq.v2.Code
+     */
     void answered(int code, long tookNanos);
 }

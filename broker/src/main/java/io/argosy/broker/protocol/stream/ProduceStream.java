@@ -67,8 +67,8 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private boolean paused;
     private long waitingBytes;
     /**
-     * Present while a rate quota delays the first queued request. During that time, all queued requests count against
-     * that user's limit on throttled bytes.
+     * The user and the rate quota that currently delay the first queued request; empty if the stream is not throttled.
+     * While it is throttled, all queued requests count against the limit on that user's throttled bytes.
      */
     private Optional<Throttling> slowed = Optional.empty();
 
@@ -83,9 +83,9 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private record Throttling(UserQuota user, Quota quota) {}
 
     /**
-     * A request and the outcomes of its batches so far, which the stream's lock guards.
+     * A produce request and the results that its batches have so far. The stream's lock guards the results.
      *
-     * @param topic the full topic name
+     * @param topic the topic name, including its namespace
      */
     private record Request(
             InboundProduceRequest in, String topic, long arrivalNanos, ProduceResponse.Builder outcomes) {
@@ -199,7 +199,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         return Optional.of(() -> take(first, true));
     }
 
-    /** Marks the stream as throttled. Returns false if the user already has too many waiting bytes. */
+    /**
+     * Marks the stream as throttled by a rate quota, so that its requests wait. Returns false if the user's throttled
+     * requests already hold too many bytes.
+     */
     private boolean isSlowed(UserQuota user, Quota quota) {
         if (slowed.isEmpty()) {
             if (!user.mayWait(waitingBytes, service.throttledBytesMax())) {
@@ -266,8 +269,8 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     /**
-     * Charges the request's decompressed size to the caller, because the leader decompresses each batch once to
-     * validate it. Returns an error if that size exceeds a limit.
+     * Charges the request's decompressed size to the client's decompression rate limit, because the leader decompresses
+     * each batch to validate it. Returns an error if that size exceeds the rate limit or the maximum size of a request.
      */
     private Optional<BrokerError> chargeExpansion(InboundProduceRequest in) {
         long bodiesBytes = 0;
@@ -322,7 +325,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         return caller.identity().user();
     }
 
-    /** Assigns the producer ID to this user after a batch was stored, unless another user has claimed the ID first. */
+    /**
+     * Records this stream's user as the owner of a producer ID, after a batch with that ID was stored. Does nothing if
+     * another user already owns the ID.
+     */
     private void claimProducer(long by) {
         String user = user();
         synchronized (this) {
@@ -364,7 +370,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         }
     }
 
-    /** Encodes the outcome of one batch. */
+    /** The callback for one published batch, which adds the batch's offset or error to the produce response. */
     private final class BatchCompletion implements Completion<Long> {
 
         private final Request request;
@@ -421,7 +427,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             respond(request, errorOutcome(request, ordinal, code, reason, service.leaderAddress()));
         }
 
-        /** A batch cannot be cancelled: its memory is released only when it has an outcome. */
+        /**
+         * Always returns false, because a published batch cannot be cancelled: its memory is released only once it has
+         * succeeded or failed.
+         */
         @Override
         public boolean cancelled() {
             return false;

@@ -7,13 +7,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Maps producer IDs to the users that own them, as seen by this replica since startup. Message IDs reveal the producer
- * ID to every consumer. Without this check, another user could publish with that ID and higher sequence numbers, so
- * that the real producer's batches would be dropped as duplicates. Thread-safe; each stream normally checks once.
+ * Maps each producer ID to the user that owns it, as seen by this replica since startup, so that other users cannot
+ * publish with that ID. Every consumer can learn a producer ID from message IDs. Another user could otherwise publish
+ * with that ID and higher sequence numbers, and the real producer's batches would be dropped as duplicates.
+ * Thread-safe; a stream normally looks up its producer ID only once.
  */
 final class ProducerIdOwnership {
 
-    /** The maximum number of owners, equal to the number of producers that the replicated state tracks. */
+    /**
+     * The maximum number of producer IDs whose owner is tracked. It equals the number of producers for which the
+     * replicated state keeps deduplication data.
+     */
     private static final int MAX = 1_000_000;
 
     private static final long CLEANUP_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -66,8 +70,8 @@ final class ProducerIdOwnership {
     }
 
     /**
-     * Returns whether the producer has been idle so long that the replicated state has dropped its sequence numbers
-     * too.
+     * Returns whether a producer that has been idle for the given time has expired from the deduplication state, so
+     * that its owner can be forgotten too.
      */
     private static boolean isForgotten(long nanos) {
         return nanos >= TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.WINDOW_MILLIS);

@@ -9,8 +9,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The client that opened a stream. Its identity is verified on each use, because a stream may outlive the secret with
- * which it was opened.
+ * The client that opened a Produce or Fetch stream. The client is authenticated again on each use, because its
+ * credentials may be revoked while the stream is open.
  */
 record StreamClientIdentity(
         ClientHeaders headers,

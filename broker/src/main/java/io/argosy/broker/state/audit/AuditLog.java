@@ -21,20 +21,24 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The audit log, which numbers and stores operator actions. Events are grouped into buckets, and each bucket retains
- * only its newest events, so that one kind of event cannot evict another. The applier thread writes; any thread may
- * read.
+ * The audit log, which numbers and stores operator actions. Events are grouped into categories called buckets. Each
+ * bucket retains only its newest events, so that one kind of event cannot evict another. The applier thread writes; any
+ * thread may read.
  *
- * <p>Events in the old format have no bucket, and only other such events evict them.
+ * <p>Events written before buckets were introduced share a separate retention limit.
  */
 public final class AuditLog implements CommandApplier {
 
-    /** The number of retained audit events in the old format, which predates the separate retention per bucket. */
+    /**
+     * The number of retained audit events in the old format, in which all events share one retention limit instead of
+     * having one per category.
+     */
     public static final int KEPT = 10_000;
 
     private static final byte[] PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
 
-    // Row types of an audit event, in key order.
+    // The last byte of an audit row's key. It tells whether the row holds an event or its outcome, and whether the
+    // event belongs to a bucket (a category with its own retention limit).
     private static final byte NOTE = 0;
     private static final byte OUTCOME = 1;
     private static final byte NOTE_IN_BUCKET = 2;
@@ -60,7 +64,7 @@ public final class AuditLog implements CommandApplier {
     private final Set<Long> inBuckets = new HashSet<>();
     private final StateStore store;
     private long last;
-    /** The number of the newest audit event in the old format, which has no retention bucket. */
+    /** The number of the newest audit event in the old format, in which events have no bucket (retention category). */
     private long lastUnbucketed;
 
     /** Loads the persisted state from the store. */
@@ -88,7 +92,10 @@ public final class AuditLog implements CommandApplier {
         });
     }
 
-    /** Adds an audit event to a bucket, and returns all event numbers in that bucket. */
+    /**
+     * Adds an audit event to a bucket (a category with its own retention limit), and returns all event numbers in that
+     * bucket.
+     */
     private Deque<Long> addToBucket(String room, long number) {
         Deque<Long> held = buckets.computeIfAbsent(room, name -> new ArrayDeque<>());
         held.add(number);
@@ -106,7 +113,8 @@ public final class AuditLog implements CommandApplier {
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         RecordAuditEvent note = RecordAuditEvent.decode(payload);
         if (note.eventNumber() != RecordAuditEvent.NEW) {
-            // An outcome may arrive after its audit event was evicted.
+            // Store the outcome of an action only if its audit event is still retained; the event may have been
+            // evicted.
             if (inBuckets.contains(note.eventNumber())) {
                 put(note.eventNumber(), OUTCOME_IN_BUCKET, entryTimeMillis, NO_BUCKET, note.content());
             } else if (note.eventNumber() > lastUnbucketed - KEPT && note.eventNumber() <= lastUnbucketed) {
@@ -196,7 +204,10 @@ public final class AuditLog implements CommandApplier {
         return changes;
     }
 
-    /** Reads the bucket name from a row and advances the buffer past it. */
+    /**
+     * Reads the name of an audit event's bucket (retention category) from a stored row, and advances the buffer past
+     * the name.
+     */
     private static String readBucket(ByteBuffer row) {
         byte[] room = new byte[row.getShort() & 0xffff];
         row.get(room);

@@ -4,8 +4,8 @@ package io.argosy.broker.state.command;
 public enum BrokerGroupStage {
     SERVING(0),
     /**
-     * The broker group is being drained: new messages go to other broker groups where possible, and everything else
-     * continues.
+     * The broker group is being drained before its removal. New messages go to other broker groups where possible,
+     * while all other requests are still served.
      */
     LEAVING(1),
     /** The broker group is permanently removed: it has no topics and accepts no clients. */

@@ -3,10 +3,11 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * The command that cancels a delayed message or rolls back a half message. The state remembers for a while how such a
- * message ended. If that record has expired, the command removes the record instead.
+ * The command that cancels a delayed message or rolls back an uncommitted transactional message. The state keeps a
+ * record of such a message's outcome for a limited time. If the message already has such a record and the record has
+ * expired, the command deletes the record instead.
  *
- * @param ticket the ID of the pending message
+ * @param ticket the ID of the delayed or transactional message
  * @param topicId the message's target topic
  */
 public record CancelPendingMessage(long timestampMillis, long ticket, int topicId) implements Command {

@@ -23,28 +23,37 @@ public interface Command {
         /** Records a batch of deliveries, acknowledgements, visibility changes and committed offsets. */
         CONSUME(4),
         TRIM_LOG(5),
-        /** Publishes one producer's messages to one queue, as a {@link io.argosy.wire.batch.CompactBatch}. */
+        /**
+         * Publishes one producer's messages to one queue, in the batch format of the Argosy client
+         * ({@link io.argosy.wire.batch.CompactBatch}).
+         */
         PUBLISH_COMPACT(6),
-        /** Raises the feature level for all later entries; see {@code io.argosy.broker.state.feature}. */
+        /**
+         * Raises the feature level, which enables newer formats in all later log entries; see
+         * {@code io.argosy.broker.state.feature}.
+         */
         RAISE_LEVEL(7),
-        /** Changes the settings of a topic, or the lifecycle stage of the broker group. */
+        /** Changes the settings of a topic, or whether the broker group is serving, being drained or removed. */
         CONFIGURE(8),
-        /** Stores delayed or half messages, which are enqueued later. */
+        /**
+         * Stores delayed or uncommitted transactional messages. They get a queue offset only when they are due or
+         * committed.
+         */
         HOLD(9),
         /**
-         * Enqueues messages atomically with the event that causes this, such as the end of a delay or a transaction
-         * commit. Unused codes are reserved.
+         * Appends messages to their queue atomically with the triggering event, such as the end of a delay or a
+         * transaction commit. The gaps in the codes of this enum are reserved.
          */
         RELEASE(10),
         /** Deletes a consumer group and its progress. */
         DELETE_GROUP(12),
         /** Changes the settings of a consumer group. */
         CONFIGURE_GROUP(13),
-        /** Cancels a delayed message, or rolls back a half message. */
+        /** Cancels a delayed message, or rolls back an uncommitted transactional message. */
         WITHDRAW(14),
         /**
-         * Removes the expired records that remember whether a delayed or half message was canceled, rolled back or
-         * committed.
+         * Deletes expired outcome records, which remember whether a delayed or transactional message was canceled,
+         * rolled back or committed.
          */
         FORGET(15),
         /** Stores the filters of a consumer group, so that they still apply while its consumers are offline. */
@@ -59,15 +68,27 @@ public interface Command {
         DELETED_TOPIC(20),
         /** Restores or purges a soft-deleted consumer group. */
         DELETED_GROUP(21),
-        /** Copies pending messages into the state store before their log entries are trimmed. */
+        /**
+         * Copies delayed and uncommitted transactional messages into the state store, so that their log entries can be
+         * deleted.
+         */
         KEEP(22),
-        /** Enqueues all delayed or half messages that a {@link #HOLD_COMPACT} entry has stored. */
+        /**
+         * Appends a whole batch of delayed or transactional messages to its queue. An earlier {@link #HOLD_COMPACT}
+         * entry stored the batch.
+         */
         RELEASE_COMPACT(24),
-        /** Stores a compact batch of delayed or half messages, which are enqueued later. */
+        /**
+         * Stores delayed or uncommitted transactional messages in the batch format of the Argosy client. They get a
+         * queue offset only when they are due or committed.
+         */
         HOLD_COMPACT(25),
-        /** Publishes small compact batches to several queues of one topic. */
+        /** Publishes small message batches to several queues of one topic in a single log entry. */
         PUBLISH_MULTI(26),
-        /** Changes the facts about pull and remoting consumers that the next leader needs. */
+        /**
+         * Updates consumer metadata that must survive a leader change, such as which consumer groups have connected
+         * pull consumers.
+         */
         RECORD_CONSUMERS(27);
 
         private final byte code;

@@ -10,7 +10,10 @@ final class CommandCodec {
     /** The default layout version. */
     private static final byte VERSION = 1;
 
-    /** The layout version that marks settings copied from another broker group. */
+    /**
+     * The layout version of a settings command that carries settings copied from another broker group, rather than an
+     * operator's change.
+     */
     private static final byte VERSION_COPY = 2;
 
     private CommandCodec() {}

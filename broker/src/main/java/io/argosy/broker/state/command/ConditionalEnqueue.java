@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The command that enqueues messages atomically with the state change that causes it, such as the end of a delay or an
- * acknowledgement. The messages are therefore enqueued exactly once, even across a failover. The package documentation
- * specifies the layout.
+ * The command that appends messages to a queue atomically with a triggering state change, such as the end of a delay or
+ * an acknowledgement. The messages are therefore appended exactly once, even across a failover. The package
+ * documentation specifies the layout.
  *
- * @param cause the precondition, and the state change to apply if it holds
- * @param messages the messages to enqueue. They have a client hash only if a client sent them, because the cause
- *     already prevents duplicates
+ * @param cause the precondition, and the state change to apply if the precondition holds
+ * @param messages the messages to append. The batch has a client ID hash for deduplication only if a client sent it;
+ *     otherwise the precondition alone prevents duplicates
  */
 public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch messages) implements Command {
 
@@ -31,7 +31,10 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     /** The reason for enqueuing the messages, which is also the precondition of the command. */
     public sealed interface Cause {
 
-        /** The message that this entry moves into or out of a dead-letter queue; empty for other causes. */
+        /**
+         * Returns the message that this command moves into or out of a dead-letter queue; empty if the command has
+         * another cause.
+         */
         default Optional<LeasedMessage> movedMessage() {
             if (this instanceof RedriveToGroup redrive) {
                 return Optional.of(redrive.deadLetter());
@@ -68,10 +71,10 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * The cause for delayed messages whose delivery time has come, or half messages whose transaction commits. Only
-     * messages that are still pending are enqueued.
+     * The cause for enqueuing delayed messages that are due, or transactional messages that are committed. Messages
+     * that have already been enqueued or canceled are skipped.
      *
-     * @param tickets the ID of each pending message
+     * @param tickets the ID of each delayed or transactional message
      */
     public record PendingDue(List<Long> tickets) implements Cause {
         public PendingDue {
@@ -94,10 +97,11 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * A leased message that a consumer group acknowledges, either because it is dead-lettered or as an input of an
-     * atomic send ({@link AtomicSend}). The precondition is that its lease still has this nonce.
+     * A message that was delivered to a consumer group and that this command acknowledges, either to dead-letter it or
+     * as an input of an {@link AtomicSend}. The command applies only if the nonce, which identifies one delivery, still
+     * matches the message's current lease.
      *
-     * @param topicId the topic that contains the leased message
+     * @param topicId the topic that contains the delivered message
      */
     public record LeasedMessage(String group, int topicId, int queueId, long offset, long nonce) implements Cause {
 
@@ -123,9 +127,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * The cause for redriving a dead-letter message to its topic, for one consumer group only. The target group is
-     * stored in the command and not in the message's properties, so that a client can neither forge it nor copy it to
-     * another topic.
+     * The cause for moving a message from a dead-letter queue back to its topic (a redrive), for one consumer group
+     * only. The target group is stored in the command and not in the message's properties, so that a client can neither
+     * forge the restriction nor copy it to another topic.
      *
      * @param targetGroup the only consumer group that receives the message
      * @param deadLetter the message in the dead-letter queue, whose lease must still be valid
@@ -243,8 +247,8 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * Returns the consumer group to which a redrive restricts the command's messages; empty if all groups may receive
-     * them. Accepts a command of any kind.
+     * Returns the only consumer group that may receive the command's messages, if the command moves them out of a
+     * dead-letter queue for that group. Returns empty for any other command, of any kind.
      */
     public static Optional<String> targetGroupOf(ByteBuffer payload) {
         if (Command.kindOf(payload) != Kind.RELEASE
@@ -255,7 +259,8 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * Returns the PUBLISH command that is nested in a RELEASE payload, or the payload itself for other command kinds.
+     * Returns the message batch that is nested in a RELEASE or RELEASE_COMPACT command, or the payload itself for other
+     * command kinds.
      */
     public static ByteBuffer publishPayload(ByteBuffer payload) {
         Kind kind = Command.kindOf(payload);

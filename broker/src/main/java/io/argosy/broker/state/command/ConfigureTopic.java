@@ -5,7 +5,8 @@ import java.nio.ByteBuffer;
 /**
  * The CONFIGURE command that changes a topic's settings. It has no effect if the topic does not exist.
  *
- * @param copy whether the settings come from another broker group and apply only if newer; from feature level 9 on
+ * @param copy whether the settings were copied from another broker group, in which case they apply only if they are
+ *     newer than the local ones; requires feature level 9
  */
 public record ConfigureTopic(long timestampMillis, String name, TopicSettings settings, boolean copy)
         implements Command {

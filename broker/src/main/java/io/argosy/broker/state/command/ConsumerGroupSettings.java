@@ -39,16 +39,19 @@ public record ConsumerGroupSettings(
     public static final ConsumerGroupSettings NONE =
             new ConsumerGroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
-    /** The default time for which a filter still applies after its last consumer left. */
+    /**
+     * The default time for which a consumer group's message filter stays in effect after the last consumer with that
+     * filter has disconnected.
+     */
     public static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
 
-    /** The shortest acknowledgement timeout. */
+    /** The lowest allowed setting for the time that a consumer has to acknowledge a delivered message. */
     public static final Duration ACK_TIMEOUT_MIN = Duration.ofSeconds(30);
 
     /** The acknowledgement timeout of a new consumer group, except in FIFO topics. */
     public static final Duration ACK_TIMEOUT_DEFAULT = Duration.ofMinutes(15);
 
-    /** The longest acknowledgement timeout. */
+    /** The highest allowed setting for the time that a consumer has to acknowledge a delivered message. */
     public static final Duration ACK_TIMEOUT_MAX = Duration.ofHours(3);
 
     private static final byte ATTEMPTS = 2;
@@ -71,15 +74,18 @@ public record ConsumerGroupSettings(
     }
 
     /**
-     * Returns whether delivery to the group slows down when its consumers fail on every message. This is the default,
-     * unless the group has its own attempt limit, because it then expects dead-lettering after exactly that many
-     * attempts.
+     * Returns whether deliveries to the consumer group back off while its consumers fail on every message. Unless
+     * configured, they do so only for groups without their own limit on delivery attempts. A group with such a limit
+     * expects dead-lettering after exactly that many attempts.
      */
     public boolean waitsIfAllFail() {
         return ifAllFail.map(AllFailPolicy.WAIT::equals).orElse(attempts.isEmpty());
     }
 
-    /** The behavior of a consumer group when all of its messages fail. The codes are persisted. */
+    /**
+     * Whether deliveries to a consumer group back off or continue while its consumers fail on every message. The codes
+     * are persisted.
+     */
     public enum AllFailPolicy {
         /** Resets the setting to its default; occurs only in commands. */
         DEFAULT(0),
@@ -125,7 +131,7 @@ public record ConsumerGroupSettings(
         delays = delays.map(List::copyOf);
     }
 
-    /** Creates settings with only the values that feature level 3 supports. */
+    /** Creates settings with only the attributes that already existed at feature level (format version) 3. */
     public ConsumerGroupSettings(
             Optional<Integer> attempts,
             Optional<List<Duration>> delays,
@@ -149,7 +155,10 @@ public record ConsumerGroupSettings(
         return new ConsumerGroupSettings(attempts, delays, start, pause, time, ifAllFail, ackTimeout, changedMillis);
     }
 
-    /** Returns these settings with another behavior for when all messages fail. */
+    /**
+     * Returns a copy of these settings with another policy for the case that the group's consumers fail on every
+     * message.
+     */
     public ConsumerGroupSettings ifAllFail(Optional<AllFailPolicy> what) {
         return new ConsumerGroupSettings(attempts, delays, start, pause, keepFilters, what, ackTimeout, changedMillis);
     }
@@ -171,9 +180,9 @@ public record ConsumerGroupSettings(
     }
 
     /**
-     * Returns whether these settings take precedence over the others. The later modification time wins, and ties are
-     * broken by comparing the encoded bytes. Settings without a time were meant for one broker group only, and win only
-     * against empty settings.
+     * Returns whether these settings win over the given ones when broker groups synchronize a consumer group's
+     * settings. The later modification time wins, and ties are broken by comparing the encoded bytes. Settings without
+     * a modification time were meant for one broker group only, and win only against empty settings.
      */
     public boolean isNewerThan(ConsumerGroupSettings other) {
         if (changedMillis != other.changedMillis) {

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The command that copies delayed and half messages into the state store, because their log entries are about to be
- * trimmed. It applies only to messages that are still pending in the log. Their IDs (tickets) and delivery times do not
- * change.
+ * The command that copies delayed and uncommitted transactional messages into the state store, because their log
+ * entries are about to be deleted. Messages that have already been enqueued, canceled or copied are skipped. The IDs
+ * and delivery times of the messages do not change.
  */
 public record CopyPendingToStore(long timestampMillis, List<Message> messages, List<Batch> batches) implements Command {
 
@@ -15,15 +15,15 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
     public static final int MESSAGE_OVERHEAD_BYTES = 16;
 
     /**
-     * The data of a pending message that is copied from its log entry to the state store.
+     * A delayed or uncommitted transactional message to copy from its log entry to the state store.
      *
-     * @param tagHash the hash of the tag, as stored in the queue index
+     * @param tagHash the hash of the message's tag, as stored in the queue index
      */
     public record Message(long ticket, int tagHash, ByteBuffer bytes) {}
 
     /**
-     * A copy of a whole compact batch of pending messages (a HOLD_COMPACT entry). Copied individually, small messages
-     * would take several times the space that the trim frees.
+     * A whole batch of delayed or transactional messages (one HOLD_COMPACT log entry) to copy to the state store.
+     * Copying small messages one by one would take several times the space that deleting the log entry frees.
      */
     public record Batch(long logIndex, StorePendingBatch hold) {}
 

@@ -31,7 +31,10 @@ public record CreateTopic(
     public static final int QUEUE_COUNT_MAX = 1 << 16;
 
     private static final byte VERSION = 1;
-    /** Layout version 2: version 1 followed by {@link TopicSettings}, for settings that version 1 cannot express. */
+    /**
+     * The second layout version of this command, which appends {@link TopicSettings} to the fields of version 1. It is
+     * used only for settings that version 1 cannot express.
+     */
     private static final byte VERSION_SETTINGS = 2;
 
     /** Creates the command with default settings, which every broker version can apply. */

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The command that removes the records that remember whether a delayed or half message was canceled, rolled back or
- * committed. It applies only to records that have expired.
+ * The command that deletes expired outcome records. Such a record remembers whether a delayed or transactional message
+ * was canceled, rolled back or committed. Records that have not expired yet are kept.
  *
- * @param tickets the IDs of the formerly pending messages
+ * @param tickets the IDs of the messages whose records to delete
  */
 public record ExpirePendingOutcomes(long timestampMillis, List<Long> tickets) implements Command {
 

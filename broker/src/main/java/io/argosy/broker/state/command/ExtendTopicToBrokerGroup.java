@@ -6,16 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The command that extends a topic from other broker groups to this one. It has no effect if the name exists. Consumer
- * groups that already read the topic elsewhere start at its first message here, even if they are configured to start at
- * the latest offset. One entry creates both the topic and their progress, so no message can come in between. The
- * package documentation specifies the layout.
+ * The command that adds a topic that other broker groups already host to this broker group. It has no effect if a topic
+ * of that name exists here. Consumer groups that already read the topic start at the first message of the new queues,
+ * even if they are configured to start at the latest offset. One log entry creates both the topic and the groups'
+ * offsets, so they cannot miss a message. The package documentation specifies the layout.
  *
- * @param settings must include the queue count, retention, full-log policy and permission
+ * @param settings the topic's settings, which must include the queue count, retention, full-log policy and permission
  */
 public record ExtendTopicToBrokerGroup(
         long timestampMillis, String name, TopicSettings settings, List<Subscriber> readers) implements Command {
-    /** The layout version of CREATE_TOPIC that identifies this command. */
+    /**
+     * The layout version that distinguishes this command from a plain topic creation. Both have the command kind
+     * CREATE_TOPIC.
+     */
     private static final byte VERSION = 3;
 
     public ExtendTopicToBrokerGroup {

@@ -1,22 +1,28 @@
 package io.argosy.broker.state.command;
 
 /**
- * The condition on which a pending message is enqueued: a delivery time or a transaction commit. Messages that are
- * enqueued immediately have no condition.
+ * The event that a delayed or transactional message waits for before it is appended to its queue: a delivery time or a
+ * transaction commit. Ordinary messages have no such condition.
  */
 public sealed interface PendingReleaseCondition {
 
-    /** Returns the encoded condition, as it is persisted and as it appears in identifiers of pending messages. */
+    /**
+     * Encodes this condition as a number: the delivery time in epoch milliseconds, or 0 for a transaction commit. The
+     * number is persisted, and is part of the identifiers of delayed and transactional messages.
+     */
     long code();
 
     static PendingReleaseCondition ofCode(long code) {
         return code == Commit.CODE ? new Commit() : new Time(code);
     }
 
-    /** The condition of a half message: the commit of its transaction. */
+    /** The condition of a transactional message, which is appended to its queue when its transaction commits. */
     record Commit() implements PendingReleaseCondition {
 
-        /** The reserved value that is stored instead of a delivery time. */
+        /**
+         * The reserved value that is stored in place of a delivery time for a message that waits for a transaction
+         * commit.
+         */
         private static final long CODE = 0;
 
         @Override

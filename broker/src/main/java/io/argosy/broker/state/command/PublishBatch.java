@@ -4,9 +4,9 @@ import io.argosy.wire.batch.BytesHash;
 import java.nio.ByteBuffer;
 
 /**
- * The PUBLISH command: messages for one queue, in the bytes that their clients sent. Each message is either stored or
- * reported as a duplicate. An instance is an immutable view of the payload, whose layout the package documentation
- * specifies.
+ * The PUBLISH command: a batch of messages for one queue, serialized exactly as the clients sent them. When the command
+ * is applied, each message is either stored or reported as a duplicate. An instance is an immutable view of the
+ * payload, whose layout the package documentation specifies.
  */
 public final class PublishBatch implements Command {
 
@@ -95,8 +95,8 @@ public final class PublishBatch implements Command {
     }
 
     /**
-     * Returns the position of a message in {@link #encode()}, or the end of the last message if the ordinal equals the
-     * count. Takes linear time.
+     * Returns the byte position in {@link #encode()} of the message with the given index in this batch. An index equal
+     * to the message count gives the end of the last message. Takes linear time.
      */
     public int positionOf(int ordinal) {
         int position = messagesPosition();
@@ -106,7 +106,9 @@ public final class PublishBatch implements Command {
         return position;
     }
 
-    /** Returns a view of one message's bytes. Takes time linear in the ordinal. */
+    /**
+     * Returns a view of the bytes of the message with the given index in this batch. Takes time linear in the index.
+     */
     public ByteBuffer message(int ordinal) {
         return payload.slice(positionOf(ordinal), messageLength(ordinal));
     }
@@ -137,7 +139,10 @@ public final class PublishBatch implements Command {
         return part.build();
     }
 
-    /** Returns the size of the header and the message table, which precede the message bytes. */
+    /**
+     * Returns the bytes that precede the messages in a batch of the given size: the header, and a table with each
+     * message's length and tag hash.
+     */
     public static int overheadBytes(int count) {
         return TABLE_POSITION + count * MESSAGE_OVERHEAD_BYTES;
     }

@@ -6,17 +6,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The command that publishes small compact batches to several queues of one topic in one log entry. Each batch is
+ * The command that publishes small message batches to several queues of one topic in one log entry. Each batch is
  * deduplicated and stored independently. The messages are numbered consecutively across all batches of the entry.
  *
- * @param batches batches without delivery times or message groups, with at most 65,535 messages in total
+ * @param batches batches without delivery times or FIFO message groups, with at most 65,535 messages in total
  */
 public record PublishMultiQueue(long timestampMillis, List<CompactBatch> batches) implements Command {
 
-    /** One batch of the entry, and the ordinal of its first message in the entry. */
+    /** One batch of a multi-queue log entry, and the index of its first message among all messages of that entry. */
     public record Part(CompactBatch batch, int firstOrdinal) {}
 
-    /** The message count and the length that precede a batch. */
+    /** The size of the two fields that precede each batch in the payload: its message count and its length in bytes. */
     private static final int PREFIX_BYTES = Character.BYTES + Integer.BYTES;
 
     @Override
@@ -56,9 +56,10 @@ public record PublishMultiQueue(long timestampMillis, List<CompactBatch> batches
     }
 
     /**
-     * Returns the batch that holds a message, without decoding the other batches.
+     * Returns the batch that holds the message with the given index in a multi-queue log entry, without decoding the
+     * other batches.
      *
-     * @throws IllegalArgumentException as {@link #decode} does, and if the entry has no message with this ordinal
+     * @throws IllegalArgumentException as {@link #decode} does, and if the entry has no message with this index
      */
     public static Part partWith(ByteBuffer payload, int ordinal) {
         return CommandCodec.decode(payload, Kind.PUBLISH_MULTI, (timestampMillis, rest) -> {

@@ -3,8 +3,9 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * The command that raises the feature level, after which the log may contain that level's formats. It is proposed only
- * when all members support the level. A level below the current one has no effect.
+ * The command that raises the feature level (the version of the log and state formats), so that later entries may use
+ * the newer formats. It is proposed only when all replicas support the level. A level below the current one has no
+ * effect.
  */
 public record RaiseFeatureLevel(long timestampMillis, int level) implements Command {
 

@@ -3,12 +3,12 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * The command that records an operator action in the audit log before it runs, or records its outcome afterwards. The
- * package documentation specifies the layout.
+ * The command that records an operator action in the audit log before the action runs, or records its outcome
+ * afterwards. The package documentation specifies the layout.
  *
- * @param eventNumber the number of the audit event whose outcome this is; {@link #NEW} for a new event
- * @param bucket the bucket that retains the new event; empty for the first layout, which has no buckets
- * @param capacity the capacity of that bucket
+ * @param eventNumber the number of the audit event whose outcome is recorded; {@link #NEW} to record a new event
+ * @param bucket the category of a new event, each of which has its own retention limit; empty in layout version 1
+ * @param capacity the number of events that the category retains
  * @param content the serialized event or outcome, from position to limit; opaque to the state machine
  */
 public record RecordAuditEvent(long timestampMillis, long eventNumber, String bucket, int capacity, ByteBuffer content)
@@ -27,8 +27,8 @@ public record RecordAuditEvent(long timestampMillis, long eventNumber, String bu
     }
 
     /**
-     * Creates the command in the first layout, without a bucket, which every broker version with an audit log can
-     * apply.
+     * Creates the command in layout version 1, which has no bucket (retention category). Every broker version with an
+     * audit log can apply it.
      */
     public RecordAuditEvent(long timestampMillis, long eventNumber, ByteBuffer content) {
         this(timestampMillis, eventNumber, "", 0, content);

@@ -5,10 +5,11 @@ import java.nio.ByteBuffer;
 import java.util.stream.LongStream;
 
 /**
- * The command that enqueues all delayed or half messages of a {@link StorePendingBatch} entry in their original
- * compact batch. As with {@link ConditionalEnqueue}, only messages that are still pending are enqueued.
+ * The command that appends a whole batch of delayed or transactional messages to its queue, in the format in which
+ * {@link StorePendingBatch} stored the batch. As with {@link ConditionalEnqueue}, messages that have already been
+ * enqueued or canceled are skipped.
  *
- * @param firstTicket the ID of the first pending message; the other IDs are consecutive
+ * @param firstTicket the ID of the batch's first message; the other messages have consecutive IDs
  */
 public record ReleasePendingBatch(long timestampMillis, long firstTicket, CompactBatch batch) implements Command {
 

@@ -4,15 +4,17 @@ import io.argosy.broker.state.command.UndoWindow.Action;
 import java.nio.ByteBuffer;
 
 /**
- * The command that restores or purges a soft-deleted topic or consumer group. Its result is an {@link UndoWindow.Result}.
+ * The command that restores or purges a soft-deleted topic or consumer group. Its result is an
+ * {@link UndoWindow.Result}.
  *
  * @param kind {@link Kind#DELETED_TOPIC} or {@link Kind#DELETED_GROUP}
  * @param id the id of the topic or consumer group
- * @param untilMillis for {@link Action#REPLACE}: the deadline for restoring the replaced topic or consumer group. For
- *     {@link Action#GONE}: the restore deadline of this deletion, so that a delayed entry cannot purge a later deletion
+ * @param untilMillis a restore deadline. For {@link Action#REPLACE}, it is given to the topic or consumer group that is
+ *     replaced. For {@link Action#GONE}, it identifies the deletion to purge, so that a late command cannot purge a
+ *     newer deletion
  * @param stamp for a topic and {@link Action#REPLACE}: the modification time of its settings, see
- *     {@link SettingsTimestamp#ofReplacement}. For a consumer group: the lowest nonce of valid receipt handles, because older
- *     handles may belong to another consumer group that had the name meanwhile
+ *     {@link SettingsTimestamp#ofReplacement}. For a consumer group: the lowest nonce that a valid receipt handle may
+ *     have, because older handles may belong to another group that used the same name in the meantime
  * @param name the name under which the topic or consumer group is restored
  */
 public record RestoreOrPurgeDeleted(
@@ -31,12 +33,18 @@ public record RestoreOrPurgeDeleted(
                 Kind.DELETED_GROUP, timestampMillis, groupId, step, untilMillis, handlesFrom, name);
     }
 
-    /** Returns a command that purges the soft-deleted topic with this restore deadline. */
+    /**
+     * Returns a command that permanently deletes a soft-deleted topic, provided that its restore deadline is still the
+     * given one.
+     */
     public static RestoreOrPurgeDeleted purgeTopic(long timestampMillis, int topicId, long untilMillis) {
         return ofTopic(timestampMillis, topicId, Action.GONE, untilMillis, 0, "");
     }
 
-    /** Returns a command that purges the soft-deleted consumer group with this restore deadline. */
+    /**
+     * Returns a command that permanently deletes a soft-deleted consumer group, provided that its restore deadline is
+     * still the given one.
+     */
     public static RestoreOrPurgeDeleted purgeGroup(long timestampMillis, int groupId, long untilMillis) {
         return ofGroup(timestampMillis, groupId, Action.GONE, untilMillis, 0, "");
     }

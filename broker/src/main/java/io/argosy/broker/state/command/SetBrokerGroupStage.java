@@ -3,11 +3,12 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * The CONFIGURE command that changes the lifecycle stage of the broker group. The package documentation specifies the
- * layout.
+ * The CONFIGURE command that marks the broker group as serving, being drained or removed. The package documentation
+ * specifies the layout.
  *
- * @param emptyAtIndex for {@link BrokerGroupStage#GONE}: the applied index at which the broker group was found empty. The command
- *     takes effect only if it is the very next entry, because an entry in between may have stored a message
+ * @param emptyAtIndex for {@link BrokerGroupStage#GONE}: the applied log index at which the broker group was found
+ *     empty. The removal takes effect only if this command is the very next entry, because an entry in between may have
+ *     stored a message
  */
 public record SetBrokerGroupStage(long timestampMillis, BrokerGroupStage stage, long emptyAtIndex) implements Command {
     private static final byte SUBJECT = 2;

@@ -7,17 +7,19 @@ package io.argosy.broker.state.command;
  */
 public final class SettingsTimestamp {
     /**
-     * The modification time given to the settings of an explicitly created topic. The value is low, so that they
-     * override only the defaults of an auto-created topic and never an operator's change. This matters if a topic is
-     * created again while the broker group that has it is unresponsive.
+     * The modification time given to the settings of an explicitly created topic. When broker groups synchronize
+     * settings, the later time wins. This low value beats the defaults of an auto-created topic (time 0), but never an
+     * operator's change. That matters if a topic is created a second time while the broker group that hosts it is
+     * unresponsive.
      */
     public static final long CREATION = 1;
 
     private SettingsTimestamp() {}
 
     /**
-     * Returns the modification time after an operator's change. The result is later than the stored time even if clocks
-     * are skewed.
+     * Returns the new modification time of a topic's or consumer group's settings after an operator's change. The
+     * result is later than the stored time even if clocks are skewed. It stays 0 if both the stored and the requested
+     * time are 0.
      *
      * @param requested the modification time in the command
      */
@@ -26,12 +28,12 @@ public final class SettingsTimestamp {
     }
 
     /**
-     * Returns the modification time for the settings of a restored topic or consumer group that replaces another of the
-     * same name. The result is later than the times of both, so that a broker group that still has the replaced one
-     * cannot overwrite the restored settings.
+     * Returns the modification time for the settings of a restored topic or consumer group that replaces another one of
+     * the same name. The result is later than the modification times of both. Otherwise, a broker group that still has
+     * the replaced settings could overwrite the restored ones.
      *
-     * @param requested the time in the command. For a topic it is the same in all broker groups, so that the longest
-     *     retention wins if their retentions differ.
+     * @param requested the modification time in the command. For a topic, all broker groups get the same time, so that
+     *     the longest retention wins the tie if their retentions differ
      */
     public static long ofReplacement(long own, long replaced, long requested) {
         return Math.max(Math.max(own, replaced) + 1, requested);

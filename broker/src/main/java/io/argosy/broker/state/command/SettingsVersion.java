@@ -4,11 +4,12 @@ import java.util.Comparator;
 import java.util.UUID;
 
 /**
- * The version of the cluster-wide settings, which decides which of two copies is newer.
+ * The version of the cluster-wide settings. Each broker group has a copy of the settings, and the version decides which
+ * of two copies is newer.
  *
- * @param cluster the random cluster id, chosen at the first change
- * @param era the epoch, which increases when another broker group becomes the home
- * @param home the broker group that accepts changes
+ * @param cluster the random cluster id, chosen when the settings are first changed
+ * @param era an epoch number, which increases when another broker group takes over accepting changes
+ * @param home the name of the one broker group that accepts changes to the settings
  * @param version a counter that increases with each change
  */
 public record SettingsVersion(UUID cluster, int era, String home, long version) {
@@ -18,8 +19,8 @@ public record SettingsVersion(UUID cluster, int era, String home, long version) 
             .thenComparingLong(SettingsVersion::version);
 
     /**
-     * Returns whether this version supersedes the other. Settings with another cluster id win only if their era (epoch)
-     * is higher, which means that an operator has chosen between the two.
+     * Returns whether this version of the cluster-wide settings supersedes the given one. If their cluster ids differ,
+     * this version wins only with a higher epoch ({@code era}), which shows that an operator has chosen it.
      */
     public boolean isNewerThan(SettingsVersion other) {
         return cluster.equals(other.cluster) ? ORDER.compare(this, other) > 0 : era > other.era;

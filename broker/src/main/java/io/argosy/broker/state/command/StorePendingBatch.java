@@ -4,12 +4,13 @@ import io.argosy.wire.batch.CompactBatch;
 import java.nio.ByteBuffer;
 
 /**
- * The command that stores a compact batch of delayed or half messages, as {@link StorePendingMessages} does for individual
- * messages. Each message's ID (ticket) consists of the entry's log index and the message's position in the batch.
+ * The command that stores delayed or uncommitted transactional messages in the batch format of the Argosy client.
+ * {@link StorePendingMessages} does the same for individually encoded messages. Each message's ID consists of the
+ * entry's log index and the message's position in the batch.
  *
  * @param user the sender, or empty if unknown; only this user's producers receive transaction status checks
- * @param topic the topic name that the producer used, which transaction status checks send back to it
- * @param batch a batch with its topic id, for which {@link CompactBatch#isPending} is true
+ * @param topic the topic name as the producer wrote it, which is repeated in transaction status checks
+ * @param batch the messages; the batch must contain its topic id, and {@link CompactBatch#isPending} must be true
  */
 public record StorePendingBatch(long timestampMillis, String user, String topic, CompactBatch batch)
         implements Command {

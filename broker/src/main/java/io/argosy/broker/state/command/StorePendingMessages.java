@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The command that stores pending messages, which are enqueued at their delivery time or when their transaction
- * commits.
+ * The command that stores delayed or transactional messages without giving them a queue offset. They are appended to
+ * their queue at their delivery time or when their transaction commits.
  *
- * @param conditions the release condition of each message
+ * @param conditions the event that each message waits for
  * @param user the sender, or empty if unknown; only this user's producers receive transaction status checks
  */
 public record StorePendingMessages(

@@ -53,7 +53,7 @@ public record TopicSettings(
             .thenComparing(
                     settings -> settings.withGrace(RetentionGracePeriod.NONE).encode(), Arrays::compare);
 
-    /** Creates settings that apply immediately, without a retention grace period. */
+    /** Creates settings without a grace period, so that even a shortened retention applies immediately. */
     public TopicSettings(
             Optional<FullLogPolicy> whenFull,
             Optional<Duration> retention,
@@ -85,7 +85,10 @@ public record TopicSettings(
         this(whenFull, retention, type, permission, queueCount, groupQueues, 0);
     }
 
-    /** Returns whether these settings contain only values that feature level 2 supports. */
+    /**
+     * Returns whether these settings contain only the attributes that already existed at feature level (format version)
+     * 2: the retention and the full-log policy.
+     */
     public boolean isOfLevel2() {
         return type.isEmpty()
                 && permission.isEmpty()
@@ -125,8 +128,8 @@ public record TopicSettings(
     }
 
     /**
-     * Returns whether these settings take precedence over the others. Both must contain exactly the settings that
-     * broker groups share.
+     * Returns whether these settings win over the given ones when broker groups synchronize a topic's settings. Both
+     * must contain exactly the synchronized attributes: retention, permission and full-log policy.
      */
     public boolean isNewerThan(TopicSettings other) {
         return NEWER.compare(this, other) > 0;

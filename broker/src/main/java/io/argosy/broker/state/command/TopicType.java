@@ -2,9 +2,12 @@ package io.argosy.broker.state.command;
 
 /** The kind of messages that a topic accepts. The codes are persisted. */
 public enum TopicType {
-    /** Accepts messages without a message group. */
+    /** A topic for unordered messages, which have no message group (ordering key). */
     NORMAL(0),
-    /** Accepts messages with a message group, and delivers each message group in order. */
+    /**
+     * A topic for ordered messages. Each message has a message group (ordering key), and each group is delivered in
+     * order.
+     */
     FIFO(1);
 
     private final byte code;

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
  * The command that deletes all messages up to a log index, and all messages that exceed their topic's retention at the
  * command's time. Its cost does not depend on the number of queues affected (D11).
  *
- * @param upToIndex the last log index to trim; an index below an earlier trim has no effect. The trim stops before the
- *     first entry that still holds a pending message
+ * @param upToIndex the last log index to delete; it has no effect if an earlier command went further. Deletion stops
+ *     before the first entry with a delayed or transactional message that has not been enqueued yet
  */
 public record TrimLog(long timestampMillis, long upToIndex) implements Command {
 

@@ -3,20 +3,23 @@ package io.argosy.broker.state.command;
 import java.time.Duration;
 
 /**
- * The grace periods in which destructive operations can be undone (docs/adr/0024). Log entries carry the resulting
- * deadlines.
+ * The grace periods in which destructive operations can be undone (docs/adr/0024). The log entry of each such operation
+ * contains its deadline for undoing it.
  */
 public final class UndoWindow {
 
     /** How long a deleted topic or consumer group can be restored. */
     public static final Duration DELETION = Duration.ofDays(1);
 
-    /** The delay before a shortened retention takes effect. */
+    /**
+     * The delay before a shortened topic retention takes effect, during which an operator can still undo the change.
+     */
     public static final Duration RETENTION = Duration.ofHours(1);
 
     /**
-     * The maximum number of soft-deleted topics, and separately of consumer groups. Exceeding it purges the oldest.
-     * Replicas must agree on the limit, so changing it needs a feature level.
+     * The maximum number of soft-deleted topics that can be restored. The same limit applies separately to consumer
+     * groups. Above the limit, the oldest deletion becomes permanent. All replicas must use the same value, so changing
+     * it needs a new feature level.
      */
     public static final int DELETED_MAX = 10_000;
 

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The command that sets or deletes consumer records: facts about pull and remoting consumers that must survive a
- * failover (docs/adr/0035). It needs feature level 14. The package documentation specifies the layout.
+ * The command that sets or deletes consumer metadata records. They hold information that must survive a leader change,
+ * such as which consumer groups have connected pull consumers (docs/adr/0035). The command needs feature level 14. The
+ * package documentation specifies the layout.
  */
 public record UpdateConsumerMetadata(long timestampMillis, List<Change> changes) implements Command {
 
@@ -15,9 +16,10 @@ public record UpdateConsumerMetadata(long timestampMillis, List<Change> changes)
     public static final int CHANGES_MAX = 1000;
 
     /**
-     * An update or deletion of one consumer record.
+     * An update or deletion of one consumer metadata record.
      *
-     * @param owner the user that the record counts against. A full table evicts from the user with the most records.
+     * @param owner the user that the record counts against. When the record table is full, a record of the user with
+     *     the most records is evicted.
      * @param value the new value; 0 deletes the record regardless of its owner
      */
     public record Change(String owner, UUID digest, long value) {}

@@ -33,38 +33,44 @@ public enum Feature {
     AUDIT(7, "audit of changes"),
 
     /**
-     * The audit log has a separate retention limit for each kind of action and each user, so that one cannot evict the
-     * events of another.
+     * The audit log has a separate retention limit for each kind of action and each user, so that one user or kind of
+     * action cannot evict the events of another.
      */
     AUDIT_ROOMS(8, "audit with room for each user"),
 
     /** Removing a consumer group's progress for a single topic. */
     FORGET_TOPIC(8, "groups that forget a topic"),
 
-    /** Leases in the log identify a client by its user as well as its client ID. */
+    /** A replicated message lease identifies the consumer that holds it by user as well as by client ID. */
     USERS_OF_CLIENTS(8, "clients that belong to users"),
 
     /** The log records the reason that a consumer gave for a negative acknowledgement. */
     FAILURES(8, "why consumers refuse messages"),
 
     /**
-     * Topic and consumer group settings have modification times and are synchronized between broker groups. A topic is
-     * extended to another broker group together with its consumer groups.
+     * Topic and consumer group settings have modification times and are synchronized between broker groups. When a
+     * topic is added to another broker group, its consumer groups are added with it.
      */
     SPREAD(9, "settings over broker groups"),
 
-    /** The bytes of half and delayed messages stay in the log, and the state store has one row per log entry. */
+    /**
+     * Delayed and uncommitted transactional messages stay in the Raft log instead of being copied to the state store,
+     * which keeps only one row per log entry.
+     */
     WAITING_IN_LOG(9, "messages that wait in the log"),
 
-    /** A consumer group backs off when all of its messages fail, unless its settings disable that. */
+    /**
+     * Deliveries to a consumer group back off while its consumers fail on every message, unless the group's settings
+     * disable the backoff.
+     */
     GROUPS_WAIT(9, "groups that wait if everything fails"),
 
     /** A broker group can be drained and removed. */
     LEAVING(9, "broker groups that leave"),
 
     /**
-     * A consumer group is recorded in the log before queues are assigned to its members, so that a new group need not
-     * wait for members of a previous leader.
+     * A consumer group is recorded in the log before queues are assigned to its members. A leader thus knows that an
+     * unrecorded group has no assignments from a previous leader, and can assign its queues without waiting.
      */
     KNOWN_SHARERS(9, "new groups share at once"),
 
@@ -74,36 +80,49 @@ public enum Feature {
      */
     UNDO(9, "deletions that can be undone"),
 
-    /** The Argosy Java client sends delayed, transactional and ordered messages in compact batches. */
+    /** The batch format of the Argosy Java client can also carry delayed, transactional and ordered messages. */
     BATCH_VERSION_2(9, "batches that wait or keep an order"),
 
     /**
-     * Batch deduplication also compares message ids, and never treats a batch with newer ids as a duplicate. A restored
-     * topic can therefore keep its producers' deduplication state.
+     * Deduplication of producer batches compares message ids as well as sequence numbers, and never treats a batch with
+     * newer ids as a duplicate. A topic that is restored after a deletion can therefore keep its producers'
+     * deduplication state.
      */
     REPETITIONS_BY_ID(10, "repetitions known by their ids"),
 
-    /** Leases of push consumers are renewable or end at the acknowledgement timeout of their consumer group. */
+    /**
+     * A push consumer can renew the lease on a message that it is processing. A lease that is not renewable ends at the
+     * consumer group's acknowledgement timeout.
+     */
     ACK_TIMEOUT(11, "acknowledgement timeouts and lease renewal"),
 
-    /** A dead-letter message can be redriven to its own consumer group, and all other groups skip it. */
+    /**
+     * A message can be moved from a consumer group's dead-letter queue back to its topic for that group only. All other
+     * groups skip the message.
+     */
     REDRIVE_TO_GROUP(12, "redrive to one consumer group"),
 
     /** A user can have quotas on topics and consumer groups, and administrative remoting requests can be disabled. */
     TENANT_LIMITS(13, "quotas on topics and consumer groups, and the remoting-admin setting"),
 
-    /** The reply address in a request of a remoting client is signed, and names the broker group. */
+    /**
+     * When a client of the remoting protocol sends a request-reply message, the reply address in that message is signed
+     * and names the broker group.
+     */
     SIGNED_REPLY_ADDRESSES(13, "signed reply addresses"),
 
-    /** Offset message IDs of remoting clients name the topic, and mark delayed and half messages. */
+    /**
+     * The offset message IDs that remoting clients get, which encode where a message is stored, also identify the topic
+     * and mark delayed and transactional messages.
+     */
     OFFSET_IDS_WITH_TOPIC(13, "offset message IDs that name their topic"),
 
     /** One log entry holds the small batches of many queues, and one row of the queue index holds several batches. */
     MULTI_QUEUE_ENTRIES(14, "log entries with batches for many queues"),
 
     /**
-     * The log records facts that must survive a failover: which groups broadcast, which have connected pull consumers,
-     * and which topics clients read.
+     * The log records consumer metadata that must survive a failover: which consumer groups use broadcast mode, which
+     * have connected pull consumers, and which topics clients read.
      */
     CONSUMER_RECORDS(14, "facts about pull and remoting consumers that survive a failover");
 

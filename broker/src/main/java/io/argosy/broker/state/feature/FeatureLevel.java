@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The current feature level of the broker group, as applied on this replica. The applier thread writes; any thread may
- * read.
+ * The broker group's current feature level, as applied on this replica. The level determines which log and state
+ * formats may be written. The applier thread writes; any thread may read.
  */
 public final class FeatureLevel implements CommandApplier {
 
@@ -62,8 +62,8 @@ public final class FeatureLevel implements CommandApplier {
     }
 
     /**
-     * Raises the level immediately for the following entries, so that appliers behave the same however the log is split
-     * into apply batches.
+     * Applies a RAISE_LEVEL command. The new feature level takes effect with the very next log entry, so that the
+     * result does not depend on how a replica groups entries into batches when it applies them.
      */
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {

@@ -32,7 +32,7 @@ public final class MessageFilter {
     private final int[] tagHashes;
     private final Optional<SqlNode> condition;
 
-    /** Other filters whose matches this filter also accepts. Empty unless this is a SQL92 filter. */
+    /** Further filters that are combined with this one by OR. Only a SQL92 filter can have them. */
     private final List<MessageFilter> alternatives;
 
     private MessageFilter(String text, Set<String> tags, Optional<SqlNode> condition) {
@@ -75,7 +75,8 @@ public final class MessageFilter {
             throw new IllegalFilterException(tags.size() + " tags, at most " + TAGS_MAX + " are allowed");
         }
         if (stripped.equals(String.join("", tags)) && !stripped.equals(expression)) {
-            // A single tag also matches with its surrounding whitespace, because messages can have such tags.
+            // The expression is a single tag with surrounding whitespace. Match the tag both with and without that
+            // whitespace, because a message's tag may contain it.
             tags.add(expression);
             return new MessageFilter(expression, Set.copyOf(tags), Optional.empty());
         }
@@ -120,7 +121,10 @@ public final class MessageFilter {
         return condition.isPresent() ? text.substring(SQL.length()) : text;
     }
 
-    /** Returns whether this is a tag filter, for which tag hashes suffice to skip most non-matching messages. */
+    /**
+     * Returns whether this filter selects by tag. Such a filter can skip most non-matching messages by the tag hash in
+     * the queue index, without reading them.
+     */
     public boolean isOfTags() {
         return !tags.isEmpty();
     }

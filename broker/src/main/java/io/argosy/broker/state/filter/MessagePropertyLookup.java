@@ -22,7 +22,7 @@ public interface MessagePropertyLookup {
 
     Optional<String> get(String name);
 
-    /** Reads all properties of a scanned message once, and returns a lookup over them. */
+    /** Reads all properties of the message that the validator has just parsed, and returns a lookup over them. */
     static MessagePropertyLookup of(ProtoMessageValidator message) {
         Map<String, String> properties = new HashMap<>();
         message.userProperties((bytes, keyPosition, keyLength, valuePosition, valueLength) -> {

@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A node in the syntax tree of a SQL92 filter. It evaluates to a {@link Boolean}, {@link BigDecimal}, {@link String} or
- * {@link Unknown}. Properties are strings, which are parsed as numbers when compared with a number. Numbers compare by
- * value, and comparing a number with a non-numeric string yields unknown. Apache RocketMQ's broker compares by type
- * instead, and abandons the whole expression on a mismatch.
+ * A node in the syntax tree of a SQL92 message filter. It evaluates to a {@link Boolean}, {@link BigDecimal},
+ * {@link String} or {@link Unknown}. Message properties are strings, which are parsed as numbers when compared with a
+ * number. Numbers compare by value, and comparing a number with a non-numeric string yields unknown. This differs from
+ * Apache RocketMQ's broker, which stops evaluating the whole expression when two operand types do not match.
  */
 sealed interface SqlNode {
 
@@ -120,7 +120,7 @@ sealed interface SqlNode {
         }
     }
 
-    /** The equality operator. It is symmetric, unlike in Apache RocketMQ's broker. */
+    /** The equality operator. Swapping its operands never changes the result, unlike in Apache RocketMQ's broker. */
     record Equal(SqlNode left, SqlNode right) implements SqlNode {
         @Override
         public Object evaluate(MessagePropertyLookup message) {
@@ -162,7 +162,8 @@ sealed interface SqlNode {
             if (second == Unknown.UNKNOWN) {
                 return second;
             }
-            // Strings are not ordered lexically, so two strings are compared as numbers.
+            // The ordering operators do not compare strings lexically, so two strings are parsed and compared as
+            // numbers.
             Optional<Integer> comparison = first instanceof String && second instanceof String
                     ? compareNumbers(first, second)
                     : compare(first, second);

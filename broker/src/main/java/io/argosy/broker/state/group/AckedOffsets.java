@@ -5,8 +5,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The acknowledged offsets of a queue: all offsets below {@link #base()}, plus an {@link OffsetSet} above it. In-order
- * acknowledgements need no memory.
+ * The offsets that a consumer group has acknowledged in one queue: all offsets below {@link #base()}, plus an
+ * {@link OffsetSet} of out-of-order acknowledgements above it. In-order acknowledgements need no memory.
  *
  * <p>Invariant: {@code base} itself is not acknowledged, and the offset set contains nothing below it.
  */
@@ -41,7 +41,10 @@ public final class AckedOffsets {
         return offset < base || above.contains(offset);
     }
 
-    /** Acknowledges the offsets in [first, end), and advances the base over the contiguous acknowledged prefix. */
+    /**
+     * Acknowledges the offsets in [first, end). If the range includes the lowest unacknowledged offset, that offset
+     * advances to the next gap.
+     */
     void add(long first, long end) {
         if (first > base) {
             above.add(first, end);
@@ -63,14 +66,21 @@ public final class AckedOffsets {
         return above.nextMissing(Math.max(from, base));
     }
 
-    /** Returns the lowest acknowledged offset that is above the base and at least {@code from}. */
+    /**
+     * Returns the lowest out-of-order acknowledged offset that is at least {@code from}. Offsets below the lowest
+     * unacknowledged offset are not considered.
+     */
     OptionalLong next(long from) {
         return above.next(from);
     }
 
-    /** Returns the number of acknowledged offsets in [first, end). The range must not start below the base. */
+    /**
+     * Returns the number of acknowledged offsets in [first, end). The range must not start below the lowest
+     * unacknowledged offset.
+     */
     long count(long first, long end) {
-        // Unbounded counts are frequent and may span many chunks, so subtract the short prefix from the total instead.
+        // A range without an upper bound is common and may span a large bitmap. It is cheaper to count the few offsets
+        // before the range and subtract them from the total.
         return end == Long.MAX_VALUE ? above.size() - above.count(0, first) : above.count(first, end);
     }
 
@@ -79,12 +89,12 @@ public final class AckedOffsets {
         return above.chunk(number);
     }
 
-    /** Returns the numbers of the allocated chunks. */
+    /** Returns the numbers of the fixed-size chunks that are allocated in the bitmap of acknowledged offsets. */
     Set<Long> chunkNumbers() {
         return above.chunkNumbers();
     }
 
-    /** Restores a chunk that {@link #chunk} returned. */
+    /** Restores one persisted chunk of the bitmap of acknowledged offsets, in the form that {@link #chunk} returned. */
     void restoreChunk(long number, long[] words) {
         above.restoreChunk(number, words);
     }

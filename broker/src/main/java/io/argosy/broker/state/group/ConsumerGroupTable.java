@@ -43,24 +43,27 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The consumer groups and their progress, as applied on this replica. The state is held in memory and persisted with
- * each batch of applied entries.
+ * The consumer groups and their progress (acknowledgements, leases and committed offsets), as applied on this replica.
+ * The state is held in memory and persisted with each batch of applied log entries.
  *
- * <p>Only the applier thread writes. Readers, such as a new leader or admin requests, copy data under the same lock.
- * They do not run on the applier thread, because they would then have to wait for its disk writes.
+ * <p>Only the applier thread writes, under this object's lock. Readers, such as a new leader or admin requests, copy
+ * data under that lock on their own threads. On the applier thread, they would have to wait for its disk writes.
  */
 public final class ConsumerGroupTable implements ConsumerGroupViews, CommandApplier {
 
     private static final int DELETIONS_MAX = 1000;
 
     /**
-     * The time that push consumers get to finish their in-flight messages of a restored topic. Replicas must agree on
-     * it.
+     * After a deleted topic is restored, push consumers get this long to acknowledge the messages that they still hold.
+     * All replicas must use the same value.
      */
     private static final long AFTER_RETURN_MILLIS = 30_000;
 
     private final Map<String, Group> groups = new TreeMap<>();
-    /** The soft-deleted consumer groups, by id. Their progress changes only when a topic is purged. */
+    /**
+     * The consumer groups that are deleted but can still be restored, by id. Their progress is frozen, except that it
+     * is removed for a topic that is deleted permanently.
+     */
     private final Map<Integer, Group> softDeleted = new TreeMap<>();
 
     private final IntPredicate topicExists;
@@ -73,21 +76,30 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * none. Groups with lower ids predate the feature.
      */
     private int firstAtLevel11;
-    /** The lowest valid receipt handle nonce for consumer groups created from now on. */
+    /**
+     * The lowest nonce (the number that identifies a delivery) that a receipt handle must have to be valid for a newly
+     * created consumer group. This invalidates the handles of a deleted group with the same name.
+     */
     private long handlesFrom;
 
-    // The number of settings changes since this process started. It differs between replicas, so applying an entry must
-    // not depend on it.
+    // The number of changes to consumer group settings since this process started. The count differs between replicas,
+    // so the result of applying a log entry must not depend on it.
     private long settingsChanges;
-    /** The most recently deleted consumer groups, each with the modification time of its settings. */
+    /**
+     * The most recently deleted consumer groups by name, each with the modification time of its settings. They keep
+     * settings that are copied from another broker group from recreating a deleted group.
+     */
     private final Map<String, Long> deletions = new LinkedHashMap<>();
 
-    // Changes that are not yet written to the store; applier thread only.
+    // The following fields hold changes that are not yet written to the store. Only the applier thread uses them.
     private final Set<AppliedQueue> touched = new LinkedHashSet<>();
     private final Set<Group> unwritten = new LinkedHashSet<>();
     private final Set<Group> refiltered = new LinkedHashSet<>();
     private final Set<Integer> deletedTopics = new LinkedHashSet<>();
-    /** The group rows to delete, because the group was purged or its key changed. */
+    /**
+     * The consumer group rows to delete with the next store write, because the group was deleted permanently or its row
+     * has moved to another key.
+     */
     private final List<StoredGroup> vacated = new ArrayList<>();
 
     private final List<Integer> purged = new ArrayList<>();
@@ -99,11 +111,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /**
      * Loads the consumer groups and their progress from the store.
      *
-     * @param topicExists whether a topic id exists as of the entry being applied, including soft-deleted topics
-     * @param topicShown whether a topic id is not soft-deleted; soft-deleted topics report no lag and no failing
+     * @param topicExists whether a topic id exists as of the log entry being applied, including soft-deleted topics
+     * @param topicShown whether a topic id exists and is not soft-deleted; only such topics report lag and failing
      *     messages
-     * @param ends the offset ranges of queues, for the views that operators see
-     * @param ackTimeoutsOn whether the feature level has acknowledgement timeouts, as of the entry being applied
+     * @param ends the first and end offsets of each queue, used to report lag to operators
+     * @param ackTimeoutsOn whether the acknowledgement timeout feature is enabled, as of the log entry being applied
      */
     public ConsumerGroupTable(
             StateStore store,
@@ -207,14 +219,17 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         unwritten.add(group);
     }
 
-    /** Returns a counter that increases with each settings change. It restarts with the process. */
+    /**
+     * Returns a counter that increases whenever the settings of any consumer group change. The counter is not
+     * persisted, and is reset when the process restarts.
+     */
     public synchronized long settingsChanges() {
         return settingsChanges;
     }
 
     /**
-     * Returns whether to copy a consumer group's settings from another broker group. The copy must not recreate a
-     * consumer group that was just deleted locally and that the other broker group has not deleted yet.
+     * Returns whether a consumer group's settings in another broker group should replace the local ones. Returns false
+     * if copying them would recreate a consumer group that was just deleted here but not yet there.
      */
     public synchronized boolean shouldCopy(String name, ConsumerGroupSettings theirs, long nowMillis) {
         return groups.containsKey(name)
@@ -232,8 +247,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Starts the given consumer groups at the first message of a topic that was just extended to this broker group.
-     * Applier thread only.
+     * Makes the given consumer groups start at offset 0 of a topic that was just added to this broker group. They
+     * already read the topic in other broker groups, and must not miss any message here. Applier thread only.
      */
     public synchronized void topicSpread(int topicId, int queueCount, List<Subscriber> readers, long entryTimeMillis) {
         for (Subscriber reader : readers) {
@@ -260,8 +275,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns the ids, ascending, of the topics that the group has consumed with acknowledgements and not only by
-     * pulling.
+     * Returns the sorted ids of the topics that the consumer group reads with per-message acknowledgements. Topics for
+     * which it only commits offsets are omitted.
      */
     public synchronized List<Integer> receivedTopics(String name) {
         return topicsOf(name).entrySet().stream()
@@ -299,14 +314,15 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return named(name).map(group -> group.stored.settings()).orElse(ConsumerGroupSettings.NONE);
     }
 
-    /** Returns whether the feature level has acknowledgement timeouts. */
+    /** Returns whether the broker group's feature level is high enough to support acknowledgement timeouts. */
     public boolean hasAckTimeouts() {
         return ackTimeoutsOn.getAsBoolean();
     }
 
     /**
-     * Returns the effective acknowledgement timeout. It defaults to the maximum for groups that predate the feature, so
-     * that an upgrade causes no duplicates, and for FIFO topics, where an expired lease can break the order.
+     * Returns the consumer group's acknowledgement timeout, or a default if none is configured. In two cases the
+     * default is the maximum timeout: for groups created before such timeouts existed, so that an upgrade causes no
+     * redeliveries, and for FIFO topics, where a timeout can break the order.
      */
     public synchronized Duration ackTimeout(String name, boolean fifo) {
         Group group = groups.get(name);
@@ -322,8 +338,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Acknowledges a message that is dead-lettered, redriven or consumed by an atomic send, provided that its lease
-     * still has the expected nonce.
+     * Acknowledges a delivered message as part of moving it into or out of a dead-letter queue, or as the input of an
+     * atomic send. Does nothing unless the message's lease still belongs to the same delivery, which the nonce
+     * identifies.
      *
      * @return whether the message was acknowledged
      */
@@ -338,7 +355,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return queue.isPresent();
     }
 
-    /** Returns whether the message's lease still has the expected nonce, so that {@link #ackLeased} would succeed. */
+    /**
+     * Returns whether the message is still leased for the same delivery, which the nonce identifies. If so,
+     * {@link #ackLeased} would succeed.
+     */
     public synchronized boolean hasLease(LeasedMessage settled) {
         return leasedQueue(settled).isPresent();
     }
@@ -383,7 +403,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         purged.add(group.stored.groupId());
     }
 
-    /** Moves the group's row to another key. Its progress is keyed by group id and does not move. */
+    /**
+     * Replaces a consumer group's stored row with one under another key, when the group is soft-deleted or restored.
+     * The progress rows are keyed by group id and stay in place.
+     */
     private void move(Group group, StoredGroup to) {
         vacated.add(group.stored);
         group.stored = to;
@@ -482,8 +505,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             }
         }
         for (QueueChange change : command.changes()) {
-            // Ignore changes for a deleted topic, which the leader may have proposed before it saw the deletion. Such
-            // progress would never be removed.
+            // Ignore progress in a topic that no longer exists, because nothing would ever remove it. The leader may
+            // have proposed the change before it saw the topic's deletion.
             if (topicExists.test(change.queue().topicId())) {
                 AppliedQueue queue = queue(change.queue());
                 queue.apply(change.change(), entryTimeMillis, ends);
@@ -495,7 +518,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     @Override
     public synchronized void index(StateStore.Batch batch) {
-        // Deletions come first, because a new group with another id may already use the same name.
+        // Delete old consumer group rows before writing new ones, because a new group may already reuse the name of a
+        // deleted one.
         vacated.forEach(group -> ConsumerProgressStore.deleteRow(batch, group));
         purged.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
         if (!vacated.isEmpty()) {
@@ -521,16 +545,19 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         deletedTopics.clear();
     }
 
-    /** Removes the progress of all groups in a purged topic, whose id is never reused. Applier thread only. */
+    /**
+     * Removes the progress of all consumer groups in a permanently deleted topic, whose id is never reused. Applier
+     * thread only.
+     */
     public synchronized void topicDeleted(int topicId) {
         stored().forEach(group -> forget(group, topicId));
         deletedTopics.add(topicId);
     }
 
     /**
-     * Shortens the leases that push consumers hold in a restored topic, without counting a delivery attempt. Their
-     * acknowledgements were rejected while the topic was deleted, so the messages would otherwise stay invisible for
-     * hours. Applier thread only.
+     * Shortens the leases of push consumers in a topic that was restored after a deletion, so that their messages are
+     * redelivered soon without using up a delivery attempt. The consumers' acknowledgements were rejected while the
+     * topic was deleted, so the messages would otherwise stay invisible for hours. Applier thread only.
      */
     public synchronized void topicRestored(int topicId, long entryTimeMillis) {
         long untilMillis = entryTimeMillis + AFTER_RETURN_MILLIS;
@@ -550,7 +577,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns the lowest valid receipt handle nonce. Lower nonces belong to an earlier consumer group of the same name.
+     * Returns the lowest nonce (the number that identifies a delivery) that a valid receipt handle of this consumer
+     * group can have. Handles with lower nonces belong to an earlier group of the same name.
      */
     public synchronized long handlesFrom(String group) {
         return named(group).map(known -> known.stored.handlesFrom()).orElse(handlesFrom);
@@ -562,11 +590,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns whether the group has consumed messages that are still retained. It would receive them again if its
-     * progress were deleted.
+     * Returns whether the consumer group has consumed any message that is still retained. The group would receive such
+     * messages again if its progress were deleted.
      */
     public boolean consumedRetained(String name) {
-        // Query the offsets without the lock, because they may need a store read, which would block the applier.
+        // Look up the queues' first offsets outside the lock. The lookup may read the store, and holding the lock
+        // meanwhile would block the applier thread.
         Map<GroupQueueKey, Long> stored = new HashMap<>();
         firstUnread(name)
                 .keySet()
@@ -581,7 +610,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
-    /** Returns the entry time at which the group was created; 0 if there is no such group. */
+    /** Returns when the consumer group was created, in epoch milliseconds; 0 if there is no such group. */
     public synchronized long createdMillis(String group) {
         return named(group).map(known -> known.stored.createdMillis()).orElse(0L);
     }
@@ -612,7 +641,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     @Override
     public Optional<GroupView> group(String name) {
-        // Query the offsets without the lock, because they may need a store read, which would block the applier.
+        // Look up the queues' offset ranges outside the lock. The lookup may read the store, and holding the lock
+        // meanwhile would block the applier thread.
         Map<GroupQueueKey, Range> readable = new HashMap<>();
         firstUnread(name).forEach((queue, unread) -> {
             if (topicShown.test(queue.topicId())) {
@@ -674,7 +704,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns the number of the group's messages in the topic that {@link #failing} or {@link #nacked} would report.
+     * Returns how many of the consumer group's unacknowledged messages in the topic were delivered more than once or
+     * were negatively acknowledged with a reason.
      */
     public synchronized long countFailing(String name, int topicId) {
         return queuesOf(name, topicId).values().stream()
@@ -736,14 +767,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private static final class Group {
 
         StoredGroup stored;
-        /** The number of progress changes since this process started. */
+        /** The number of changes to this consumer group's progress since this process started. */
         long changes;
         /** Whether the group was created only by copying settings from another broker group. Not persisted. */
         boolean onlyCopied;
 
         final Map<Integer, Map<Integer, AppliedQueue>> topics = new TreeMap<>();
 
-        /** The retained filters, by topic id. */
+        /** The consumer group's message filters, which stay in effect while its consumers are offline, by topic id. */
         final Map<Integer, List<RetainedFilter>> filters = new TreeMap<>();
         /** The topics whose changed filters are not yet written to the store. */
         final Set<Integer> refiltered = new TreeSet<>();
@@ -764,12 +795,15 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
-    /** The progress in one queue, together with which of its rows exist in the store and which must be rewritten. */
+    /**
+     * A consumer group's progress in one queue. It also tracks which store rows hold that progress, and which of them
+     * must be rewritten.
+     */
     private static final class AppliedQueue {
 
         /**
-         * The maximum number of rows of the acknowledgement bitmap to delete individually. More are deleted as a range,
-         * which slows store reads until the next compaction.
+         * The maximum number of obsolete acknowledgement bitmap rows that are deleted one by one. Above it, a RocksDB
+         * range deletion is used, which slows reads until the next compaction.
          */
         private static final int DELETED_ONE_BY_ONE_MAX = 64;
 
@@ -781,7 +815,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         private final Set<Long> dirtyBlocks = new TreeSet<>();
 
         /**
-         * The number of messages that were deleted unread and that the group has skipped since this process started.
+         * The number of messages that the consumer group has had to skip since this process started, because they were
+         * deleted before it read them.
          */
         private long passedUnread;
 
@@ -809,8 +844,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             if (change instanceof ProgressChange.Acked acked) {
                 long end = acked.first() + acked.count();
                 touch(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
-                // The range may cover millions of offsets, so mark only those rows of leases as changed that exist in
-                // the store.
+                // Leases are stored in one row per block of offsets. An acknowledged range may cover millions of
+                // offsets, so mark only the blocks that have a row as changed.
                 dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
             } else if (change instanceof ProgressChange.Leased leased) {
                 touch(leased.first(), leased.first() + leased.count(), LEASE_BLOCK_OFFSETS, dirtyBlocks);
@@ -844,13 +879,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             long baseChunk = base / AckedOffsets.CHUNK_OFFSETS;
             NavigableSet<Long> passed = storedChunks.headSet(baseChunk, false);
             if (passed.size() > DELETED_ONE_BY_ONE_MAX) {
-                // Many bitmap rows are obsolete, so delete them as a range. This happens when one message stayed
-                // unacknowledged while millions of later ones were acknowledged.
+                // Many rows of the acknowledgement bitmap are obsolete, so delete them as a range. This happens when an
+                // old message is finally acknowledged after millions of later ones.
                 ConsumerProgressStore.deleteChunksBelow(batch, key, baseChunk);
                 passed.clear();
             }
-            // Also rewrite the bitmap row and the lease row that contain the lowest unacknowledged offset, because that
-            // offset can advance into the middle of a row.
+            // Rewrite or delete all stored acknowledgement and lease rows up to the lowest unacknowledged offset.
+            // Include the rows that contain that offset, because it may have advanced into the middle of a row.
             dirtyChunks.addAll(storedChunks.headSet(baseChunk, true));
             dirtyBlocks.addAll(storedBlocks.headSet(base / LEASE_BLOCK_OFFSETS, true));
             for (long number : dirtyChunks) {

@@ -16,16 +16,19 @@ public interface ConsumerGroupViews {
 
     Optional<GroupView> group(String name);
 
-    /** Returns the settings that the group overrides; empty settings if the group does not exist. */
+    /**
+     * Returns the settings that are explicitly configured for the consumer group, without defaults. They are empty if
+     * the group does not exist.
+     */
     ConsumerGroupSettings settings(String name);
 
     /**
      * A snapshot of one consumer group's progress.
      *
-     * @param createdMillis the entry time of the group's first use
+     * @param createdMillis when the group was first used, in epoch milliseconds
      * @param queues the queues in which the group has progress, sorted by topic and queue id
-     * @param inFlightByClient the number of messages that each client holds; the empty id stands for messages that
-     *     await redelivery
+     * @param inFlightByClient the number of delivered but unacknowledged messages, by client id; messages that await
+     *     redelivery are counted under the empty id
      */
     record GroupView(
             String name, int groupId, long createdMillis, List<QueueView> queues, Map<String, Long> inFlightByClient) {
@@ -42,15 +45,14 @@ public interface ConsumerGroupViews {
     /**
      * A snapshot of a consumer group's progress in one queue.
      *
-     * @param base the lowest offset that is neither acknowledged nor skipped; it blocks progress if later offsets are
-     *     acknowledged
-     * @param ackedAbove the number of acknowledged offsets above the base
+     * @param base the lowest offset that is neither acknowledged nor skipped; later offsets may already be acknowledged
+     * @param ackedAbove the number of acknowledged offsets above {@code base}
      * @param inFlight the number of messages delivered at least once and not acknowledged
      * @param lag the number of retained messages that the group has not acknowledged
      * @param pullOffset the offset committed by a pull consumer
-     * @param deletedUnread the number of messages deleted before the group read them: those still ahead of its
-     *     position, plus those it has skipped since this process started
-     * @param end the offset of the queue's next message
+     * @param deletedUnread the number of messages deleted before the group read them. It covers deleted messages that
+     *     the group has yet to skip, and those that it has skipped since this process started
+     * @param end the offset that the queue's next message will get
      */
     record QueueView(
             int topicId,

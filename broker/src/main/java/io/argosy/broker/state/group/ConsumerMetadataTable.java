@@ -23,21 +23,21 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Stores facts about pull and remoting consumers that must survive a failover. It is a bounded map from a hash (digest)
- * to a number, which only the leader layer interprets (docs/adr/0035). The applier thread writes; any thread reads one
- * record under the lock.
+ * Stores consumer metadata that must survive a leader change, such as which consumer groups have connected pull
+ * consumers. It is a bounded map from a hash (digest) to a number. Only the leader's code interprets the keys and
+ * values (docs/adr/0035). The applier thread writes; any thread may read a record under the lock.
  *
  * <p>A record's owner is the user who last changed it. A full table evicts the oldest record of the owner with the most
  * records, so one user cannot displace the others.
  *
- * <p>A record is stored in {@link Family#META} under {@code consumer:}, its digest (16) and its owner (UTF-8). The
- * value is the number (8) and the record's position in the order of eviction (8).
+ * <p>A record is stored in {@link Family#META}. The key is {@code consumer:}, the digest (16 bytes) and the owner
+ * (UTF-8). The value is the number (8 bytes) and the record's position in the order of eviction (8 bytes).
  */
 public final class ConsumerMetadataTable implements CommandApplier {
 
     /**
-     * The maximum number of records, each about 200 bytes. Replicas must agree on the limit, so changing it needs a
-     * feature level.
+     * The maximum number of records in the table, each about 200 bytes. All replicas must evict at the same limit, so
+     * changing it needs a new feature level.
      */
     static final int RECORDS_MAX = 50_000;
 
@@ -48,7 +48,7 @@ public final class ConsumerMetadataTable implements CommandApplier {
 
     private final Map<UUID, UpdateConsumerMetadata.Change> byDigest = new HashMap<>();
 
-    /** Each owner's records, the oldest first. */
+    /** The keys of the records that each user last changed, oldest first. They determine what a full table evicts. */
     private final Map<String, Set<UUID>> byOwner = new TreeMap<>();
 
     private final StoreWriteBuffer unwritten = new StoreWriteBuffer(Family.META);
@@ -58,7 +58,7 @@ public final class ConsumerMetadataTable implements CommandApplier {
         reload(store);
     }
 
-    /** Returns the value of the record with this digest, or 0 if there is none. */
+    /** Returns the value of the record whose key is the given hash, or 0 if there is none. */
     public synchronized long get(UUID digest) {
         UpdateConsumerMetadata.Change record = byDigest.get(digest);
         return record == null ? 0 : record.value();

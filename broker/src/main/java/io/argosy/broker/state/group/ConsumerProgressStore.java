@@ -67,8 +67,8 @@ final class ConsumerProgressStore {
     /**
      * The stored row of a consumer group.
      *
-     * @param handlesFrom the lowest valid receipt handle nonce; lower ones belong to earlier groups of the same name. 0
-     *     if there was no such group
+     * @param handlesFrom the lowest nonce (delivery number) of a valid receipt handle; handles with lower nonces belong
+     *     to an earlier group of the same name. 0 if there was no such group
      * @param deletedUntilMillis the restore deadline if the group is soft-deleted; otherwise 0
      */
     record StoredGroup(
@@ -109,7 +109,10 @@ final class ConsumerProgressStore {
         batch.put(Family.META, COUNTERS_KEY, counterBytes);
     }
 
-    /** Returns the id of the first group created at feature level 11 or above; 0 if there is none. */
+    /**
+     * Returns the id of the first consumer group that was created after acknowledgement timeouts were enabled (feature
+     * level 11); 0 if there is none.
+     */
     static int loadFirstAtLevel11(StateStore store) {
         return store.get(Family.META, FIRST_AT_LEVEL_11_KEY)
                 .map(value -> ByteBuffer.wrap(value).getInt())
@@ -316,10 +319,15 @@ final class ConsumerProgressStore {
     }
 
     /**
-     * Encodes a block of leases: version (1), the number of client ids (varint), the ids, and then runs of equal
-     * leases. A run is first offset, count, attempt and visibleAtMillis as varints, nonce (8, little endian), client
-     * index (varint), attemptKey (8, little endian) and lease kind (1). Version 2 is written only if a lease has a
-     * failure reason: the reasons are listed among the ids, and each run ends with the index of its reason (varint).
+     * Encodes the leases of one block of offsets as a store row. The row has a version (1 byte), the number of client
+     * ids (varint), the ids, and then one record per range of consecutive offsets with equal leases.
+     *
+     * <p>A record has the first offset, count, attempt and visibleAtMillis as varints, the nonce (8 bytes, little
+     * endian), the index of the client id (varint), the attemptKey (8 bytes, little endian) and the lease kind (1
+     * byte).
+     *
+     * <p>Version 2 is written only if a lease has a failure reason. The reasons are then listed together with the
+     * client ids, and each record ends with the index of its reason (varint).
      */
     private static byte[] encodeLeases(NavigableMap<Long, Lease> leases) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + 8 * leases.size());

@@ -1,26 +1,33 @@
 package io.argosy.broker.state.group;
 
 /**
- * The record of a message that was delivered and not acknowledged. An expired lease is kept to count the attempts.
+ * The record of a message that was delivered to a consumer and not acknowledged. An expired lease is kept to count the
+ * delivery attempts.
  *
- * @param attempt the number of the last delivery, starting at 1; 0 if the only delivery was undone
+ * @param attempt the number of the last delivery, starting at 1; 0 if the only delivery never reached its consumer
  * @param visibleAtMillis when the message can be redelivered, in epoch milliseconds on the leader's clock
- * @param nonce the value that a receipt handle must carry to be valid for this lease, with the Raft term in its upper
- *     half; negative in a stale lease
+ * @param nonce the number that identifies this delivery and that a valid receipt handle must carry. Its upper half is
+ *     the Raft term. It is negated when an offset reset invalidates the lease
  * @param clientId the client that holds the message; empty while the message awaits redelivery
- * @param attemptKey the hash of the client and the request's attempt_id; 0 once the lease is {@link #confirmed}
+ * @param attemptKey a hash of the client and its receive request's attempt_id, which identifies a retry of that
+ *     request; 0 once the lease is {@link #confirmed}
  * @param failure the reason given with a negative acknowledgement, kept until the next delivery; otherwise empty
  */
 public record Lease(
         int attempt, long visibleAtMillis, long nonce, String clientId, long attemptKey, Kind kind, String failure) {
 
-    /** The source of a lease's duration. The codes are persisted. */
+    /** What determines how long a delivered message stays hidden from other consumers. The codes are persisted. */
     public enum Kind {
-        /** The duration that a simple consumer asked for, or a retry delay. */
+        /**
+         * The lease lasts for the duration that the consumer requested, or for the delay before a failed message is
+         * retried.
+         */
         TIMED(0),
-        /** The acknowledgement timeout of the consumer group. */
+        /** The lease of a push consumer, which lasts until the consumer group's acknowledgement timeout. */
         PUSH(1),
-        /** A short duration that the push consumer extends. From feature level 11 on. */
+        /**
+         * A short lease that a push consumer keeps renewing while it processes the message. Requires feature level 11.
+         */
         RENEWABLE(2);
 
         final int code;
@@ -53,9 +60,10 @@ public record Lease(
     }
 
     /**
-     * Returns this lease released by its consumer, with the message invisible until the given time.
+     * Returns a copy of this lease after its consumer has given the message back. The message stays invisible until the
+     * given time.
      *
-     * @param counts whether the delivery counts as an attempt
+     * @param counts whether the delivery counts toward the limit on delivery attempts
      */
     public Lease released(boolean counts, long millis) {
         return new Lease(counts ? attempt : attempt - 1, millis, nonce, "", 0, Kind.TIMED, failure);
@@ -74,8 +82,8 @@ public record Lease(
     }
 
     /**
-     * Returns this lease marked as received by its consumer, so that a lost connection or a failover no longer shortens
-     * it.
+     * Returns a copy of this lease that records that the consumer has certainly received the message. A lost connection
+     * or a failover then no longer causes an early redelivery.
      */
     public Lease confirmed() {
         return new Lease(attempt, visibleAtMillis, nonce, clientId, 0, kind, failure);
@@ -87,11 +95,11 @@ public record Lease(
     }
 
     /**
-     * Returns this lease marked stale, because the group's offset was reset while a consumer was processing the
-     * message. A stale lease accepts no receipt handle. It only blocks the message group until the consumer uses its
-     * handle, disconnects or times out.
+     * Returns a copy of this lease that is marked stale, because the consumer group's offset was reset while a consumer
+     * was processing the message. The consumer's receipt handle is no longer valid. To keep FIFO order, the stale lease
+     * still blocks later messages of the same message group until the consumer responds, disconnects or times out.
      *
-     * @param redeliver whether the message is redelivered afterwards; otherwise it is skipped
+     * @param redeliver whether the message is redelivered when the stale lease ends; otherwise it is skipped
      */
     public Lease stale(boolean redeliver) {
         return new Lease(redeliver ? 1 : 0, visibleAtMillis, -handleNonce(), clientId, attemptKey, kind, "");
@@ -107,7 +115,8 @@ public record Lease(
     }
 
     /**
-     * Returns the nonce in the consumer's receipt handle, even if an offset reset has since marked the lease as stale.
+     * Returns the nonce (the number that identifies a delivery) in the consumer's receipt handle. The result is the
+     * same after an offset reset has invalidated the lease by negating its nonce.
      */
     public long handleNonce() {
         return Math.abs(nonce);

@@ -9,22 +9,26 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A bitmap of offsets, in chunks of {@link #CHUNK_OFFSETS}. Full chunks share one array and unused chunks are not
- * allocated, so long runs and long gaps take almost no memory. Not thread-safe.
+ * A set of queue offsets, stored as a bitmap in chunks of {@link #CHUNK_OFFSETS} bits. All full chunks share one array
+ * and empty chunks are not allocated, so long ranges of present or absent offsets take almost no memory. Not
+ * thread-safe.
  */
 public final class OffsetSet {
 
     public static final int CHUNK_OFFSETS = 4096;
     private static final int CHUNK_WORDS = CHUNK_OFFSETS / Long.SIZE;
 
-    /** The array that all full chunks share. It must never be modified. */
+    /**
+     * An all-ones array that is shared by every bitmap chunk whose offsets are all in the set. It must never be
+     * modified.
+     */
     private static final long[] COMPLETE = new long[CHUNK_WORDS];
 
     static {
         Arrays.fill(COMPLETE, -1);
     }
 
-    /** The estimated heap size of a chunk's map entry, without its array. */
+    /** The estimated heap size of the map entry for one bitmap chunk, excluding the chunk's array. */
     private static final int ENTRY_BYTES = 64;
 
     private static final int ARRAY_BYTES = 16 + CHUNK_OFFSETS / Byte.SIZE;
@@ -192,12 +196,14 @@ public final class OffsetSet {
                 .map(long[]::clone);
     }
 
-    /** Returns the numbers of the allocated chunks. */
+    /**
+     * Returns the numbers of the allocated bitmap chunks. An offset belongs to chunk {@code offset / CHUNK_OFFSETS}.
+     */
     Set<Long> chunkNumbers() {
         return Set.copyOf(chunks.keySet());
     }
 
-    /** Restores a chunk that {@link #chunk} returned. */
+    /** Restores one persisted chunk of the bitmap, in the form that {@link #chunk} returned. */
     void restoreChunk(long number, long[] words) {
         if (words.length != CHUNK_WORDS) {
             throw new IllegalArgumentException("chunk of " + words.length + " words");

@@ -10,7 +10,10 @@ public sealed interface ProgressChange {
 
     void applyTo(QueueProgress progress);
 
-    /** Merges this change with the next one, if they are alike and their offset ranges are adjacent. */
+    /**
+     * Merges this change with the following one, if both acknowledge messages or both set the same lease, and their
+     * offset ranges are adjacent. Otherwise returns empty.
+     */
     default Optional<ProgressChange> merge(ProgressChange next) {
         if (this instanceof Acked acked && next instanceof Acked more && acked.first + acked.count == more.first) {
             return Optional.of(new Acked(acked.first, acked.count + more.count));
@@ -33,8 +36,8 @@ public sealed interface ProgressChange {
     }
 
     /**
-     * Sets the lease of {@code count} consecutive offsets, for a delivery, a visibility change, a release or an undone
-     * delivery.
+     * Sets the lease of {@code count} consecutive messages. This records a delivery, a changed visibility timeout, a
+     * message that its consumer gave back, or a delivery that never reached its consumer.
      */
     record Leased(long first, int count, Lease lease) implements ProgressChange {
         @Override
@@ -60,9 +63,10 @@ public sealed interface ProgressChange {
     }
 
     /**
-     * Resets the group to an earlier or later offset, discarding its acknowledgements and leases in the queue.
+     * Resets the consumer group to an earlier or later offset, discarding its acknowledgements and leases in the queue.
      *
-     * @param handlesFrom the lowest receipt handle nonce that is valid after the reset
+     * @param handlesFrom the lowest nonce (delivery number) that a receipt handle must have after the reset, so that
+     *     handles of earlier deliveries become invalid
      */
     record OffsetReset(long base, long handlesFrom) implements ProgressChange {
         @Override

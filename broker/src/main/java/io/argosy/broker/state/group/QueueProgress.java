@@ -44,7 +44,10 @@ public final class QueueProgress {
         handlesFrom = source.handlesFrom;
     }
 
-    /** Returns the lowest receipt handle nonce that is valid since the last offset reset; 0 if there was no reset. */
+    /**
+     * Returns the lowest nonce (the number that identifies a delivery) that a receipt handle must have to be valid. An
+     * offset reset raises it to invalidate older handles; it is 0 if there was no reset.
+     */
     public long handlesFrom() {
         return handlesFrom;
     }
@@ -108,9 +111,10 @@ public final class QueueProgress {
     }
 
     /**
-     * Returns whether the group's position in this queue is given by committed offsets instead of acknowledgements.
-     * Having a start offset for acknowledgements does not rule that out: an offset reset or former push consumers may
-     * have set one.
+     * Returns whether the consumer group's position in this queue comes from committed offsets rather than per-message
+     * acknowledgements. That is the case if the group has no starting offset for acknowledgements. An offset reset or
+     * former push consumers may have set one, so it is also the case if nothing is leased and the committed offset is
+     * ahead of the acknowledgements.
      */
     public boolean followsCommits() {
         return !opened || (leases.isEmpty() && pullOffset > base());
@@ -226,7 +230,10 @@ public final class QueueProgress {
         leases.put(offset, lease);
     }
 
-    /** Recomputes {@code next} after all chunks and leases were loaded from the store. */
+    /**
+     * Recomputes the lowest offset that is neither acknowledged nor leased. Call this after all acknowledgements and
+     * leases have been loaded from the store.
+     */
     void restored() {
         next = nextUntouched(acked.base());
     }

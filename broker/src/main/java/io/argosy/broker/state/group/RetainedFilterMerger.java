@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Merges changes into a consumer group's retained filters for a topic. The list is bounded, and the least recently used
- * filters are evicted first.
+ * Merges changes into the message filters that are stored for a consumer group and topic. The number and total length
+ * of these filters are limited, and the least recently used ones are evicted first.
  */
 final class RetainedFilterMerger {
 
     /**
-     * The maximum number of filters. Replicas must agree on this limit and the next, so changing either needs a feature
-     * level.
+     * The maximum number of stored filters per consumer group and topic. All replicas must use the same value here and
+     * for {@link #CHARACTERS_MAX}, so changing either needs a new feature level.
      */
     static final int FILTERS_MAX = 256;
 
@@ -24,7 +24,10 @@ final class RetainedFilterMerger {
 
     private RetainedFilterMerger() {}
 
-    /** Returns the filters after applying the changes and the limits, sorted by expression. */
+    /**
+     * Applies additions, updates and removals to the stored filters, and evicts the least recently used filters above
+     * the size limits. Returns the result sorted by expression.
+     */
     static List<RetainedFilter> merge(List<RetainedFilter> before, List<RetainedFilter> changes) {
         TreeSet<RetainedFilter> filters = new TreeSet<>(RetainedFilter.BY_EXPRESSION);
         filters.addAll(before);

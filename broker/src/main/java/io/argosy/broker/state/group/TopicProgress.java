@@ -24,12 +24,13 @@ public record TopicProgress(
     @FunctionalInterface
     public interface StoreTimes {
         /**
-         * Returns the entry time in milliseconds of the first message at or after the offset; empty if there is none.
+         * Returns when the first message at or after the offset was stored, in epoch milliseconds; empty if there is no
+         * such message.
          */
         OptionalLong millisAt(int topicId, int queueId, long queueOffset);
     }
 
-    /** Sums the queues by topic, and returns the totals sorted by topic id. */
+    /** Adds up a consumer group's per-queue progress for each topic, and returns the totals sorted by topic id. */
     public static List<TopicProgress> of(List<QueueView> queues, StoreTimes times) {
         Map<Integer, List<QueueView>> byTopic =
                 queues.stream().collect(Collectors.groupingBy(QueueView::topicId, TreeMap::new, Collectors.toList()));

@@ -11,19 +11,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Converts the messages of a compact batch into individual serialized apache.rocketmq.v2.Message values, for consumers
- * that do not support batches. The batch already holds the attributes in protobuf format, so they are copied unchanged.
- * Not thread-safe.
+ * Converts a compact batch (the batch format of the Argosy client) into individual serialized
+ * apache.rocketmq.v2.Message values, for consumers that cannot read batches. The batch already holds each message's
+ * tag, keys and properties in protobuf format, so they are copied unchanged. Not thread-safe.
  */
 public final class CompactBatchExpander {
 
-    // Field numbers of Message and Resource.
+    // Protobuf field numbers in RocketMQ's Message and Resource types.
     private static final int TOPIC = 1;
     private static final int SYSTEM_PROPERTIES = 3;
     private static final int BODY = 4;
     private static final int RESOURCE_NAME = 2;
 
-    // Field numbers of SystemProperties.
+    // Protobuf field numbers in RocketMQ's SystemProperties type.
     private static final int MESSAGE_ID = 3;
     private static final int BODY_ENCODING = 5;
     private static final int MESSAGE_TYPE = 6;
@@ -33,10 +33,16 @@ public final class CompactBatchExpander {
     private static final int QUEUE_ID = 13;
     private static final int ENCODING_IDENTITY = 1;
 
-    /** An upper bound of the bytes that the topic, id, timestamps and protobuf field tags add to each message. */
+    /**
+     * An upper bound on how much a message grows when it is taken out of its batch and gets its own topic, id,
+     * timestamps and protobuf field tags.
+     */
     private static final int MESSAGE_BYTES_MAX = 512;
 
-    /** The size of the protobuf tags and lengths of the topic, name, system properties, id and body fields. */
+    /**
+     * The protobuf framing bytes (field tags and lengths) of one message, for its topic, topic name, system properties,
+     * id and body.
+     */
     private static final int TAGS_BYTES = 10;
 
     private static final int TIME_BYTES = 12;
@@ -51,7 +57,11 @@ public final class CompactBatchExpander {
     /** The encoded system properties that all messages of the batch share. */
     private final byte[] common;
 
-    /** @param bodies the uncompressed message bodies, from {@link CompactBatch#openBodies} */
+    /**
+     * Prepares to convert the messages of one batch.
+     *
+     * @param bodies the batch's uncompressed message bodies, from {@link CompactBatch#openBodies}
+     */
     public CompactBatchExpander(CompactBatch batch, ByteBuffer bodies, String topic) {
         this.batch = batch;
         this.bytes = batch.bytes();

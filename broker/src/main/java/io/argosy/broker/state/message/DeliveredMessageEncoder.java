@@ -12,19 +12,23 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 
 /**
- * Converts a stored message into the bytes delivered to a consumer. Thread-safe.
+ * Converts a stored protobuf message into the bytes delivered to a consumer, by adding broker-assigned fields such as
+ * the offset. Thread-safe.
  *
- * <p>Broker-assigned fields are appended to the existing system_properties field, whose length prefix is adjusted;
- * everything else is copied unchanged. A second system_properties field would be simpler but wrong: some clients'
- * parsers replace a repeated sub-message instead of merging it, and would lose the tag, keys and id. A second topic
- * field is safe, and is added if the consumer uses another topic name than the producer did.
+ * <p>The new fields are appended to the existing system_properties field, whose length prefix is adjusted; everything
+ * else is copied unchanged. Appending a second system_properties field would be simpler but wrong: some clients'
+ * parsers keep only the last occurrence of a sub-message, and would lose the tag, keys and id. A second topic field is
+ * safe, and is added if the consumer uses another topic name than the producer did.
  *
  * <p>Zero values are written explicitly. The last occurrence of a field wins, so this overwrites any value that a
  * client sent by mistake.
  */
 public final class DeliveredMessageEncoder {
 
-    /** The number of the message field in both ReceiveMessageResponse and PullMessageResponse. */
+    /**
+     * The protobuf field number of the delivered message, which is the same in ReceiveMessageResponse and
+     * PullMessageResponse.
+     */
     private static final int RESPONSE_MESSAGE = 2;
 
     private static final int TOPIC = 1;
@@ -47,13 +51,21 @@ public final class DeliveredMessageEncoder {
     private static final byte[] NONE = {};
     private static final byte[] HEX = "0123456789ABCDEF".getBytes(StandardCharsets.US_ASCII);
 
-    /** An upper bound of the encoded size of all added fields except strings. */
+    /**
+     * An upper bound on the encoded size of the fields that the broker adds to a delivered message, excluding the store
+     * host and receipt handle strings.
+     */
     private static final int FIXED_BYTES_MAX = 256;
 
     private final String storeHost;
     private final ThreadLocal<MessageDigest> md5 = ThreadLocal.withInitial(DeliveredMessageEncoder::newMd5);
 
-    /** @param storeHost the store host reported to consumers, which is deliberately the same on all replicas */
+    /**
+     * Creates an encoder.
+     *
+     * @param storeHost the value of each delivered message's store_host field, which is deliberately the same on all
+     *     replicas
+     */
     public DeliveredMessageEncoder(String storeHost) {
         this.storeHost = storeHost;
     }

@@ -8,10 +8,12 @@ import java.util.Optional;
  *
  * @param topic the topic name that the consumer uses, which may be in another namespace than the producer's; empty
  *     keeps the producer's name
- * @param storeTimestampMillis the entry time of the log entry that holds the message
- * @param receiptHandle absent when the message is pulled by offset
+ * @param storeTimestampMillis the timestamp of the log entry that holds the message
+ * @param receiptHandle the token with which the consumer acknowledges the message; absent when the message is pulled by
+ *     offset
  * @param deliveryAttempt the attempt number, starting at 1
- * @param invisibleDuration absent when the message is pulled by offset
+ * @param invisibleDuration how long the message is hidden from other consumers; absent when the message is pulled by
+ *     offset
  */
 public record DeliveryMetadata(
         String topic,

@@ -12,9 +12,14 @@ import org.jspecify.annotations.Nullable;
  * a missing field.
  *
  * <p>The scan is stricter than a protobuf parser, because accepted bytes are stored verbatim and every client must be
- * able to parse them. It rejects a repeated topic, body, system_properties or sub-message of system_properties (some
- * parsers merge them and others replace them), known fields with the wrong wire type, protobuf groups, and invalid
- * UTF-8 strings (which no consumer could ever parse).
+ * able to parse them. It rejects:
+ *
+ * <ul>
+ *   <li>a second occurrence of topic, body, system_properties or a sub-message of system_properties, because some
+ *       parsers merge the occurrences and others keep only the last;
+ *   <li>known fields with the wrong wire type, and protobuf groups;
+ *   <li>strings with invalid UTF-8, which no consumer could parse.
+ * </ul>
  */
 public final class ProtoMessageValidator {
 
@@ -113,8 +118,8 @@ public final class ProtoMessageValidator {
     }
 
     /**
-     * Scans the attributes of one message in a compact batch. Only user_properties entries and the tag, keys and
-     * message_group fields of system_properties are allowed.
+     * Validates the attributes of one message in a compact batch (the batch format of the Argosy client). Only user
+     * properties, a tag, keys and a message group are allowed.
      *
      * @return whether the attributes are valid; if not, only {@link #problem()} may be called
      */
@@ -272,8 +277,8 @@ public final class ProtoMessageValidator {
     }
 
     /**
-     * Validates a Digest, Timestamp or Duration. Each has two fields: the first {@code varints} are numbers, and the
-     * rest are strings.
+     * Validates a nested Digest, Timestamp or Duration message. Each of these types has two fields. The parameter
+     * {@code varints} tells how many of them, counted from the first, are numbers; a remaining field is a string.
      */
     private void subMessage(int outerTag, int varints) {
         onceInSystem(outerTag);
@@ -341,7 +346,10 @@ public final class ProtoMessageValidator {
         return true;
     }
 
-    /** Enters a length-delimited field by setting the limit to its end, and returns the previous limit. */
+    /**
+     * Starts parsing inside a length-delimited protobuf field, by moving the parse limit to the field's end. Returns
+     * the previous limit, which the caller must restore.
+     */
     private int enter() {
         int outer = limit;
         int length = length();
@@ -362,7 +370,8 @@ public final class ProtoMessageValidator {
 
     private long number(int tag) {
         if ((tag & 7) != VARINT) {
-            // Avoid expect() here, because it would build the error string for every message.
+            // The wire type is checked inline, because calling expect() would concatenate its error text even for valid
+            // messages.
             fail("wire type " + (tag & 7) + " for field " + (tag >>> 3));
             return 0;
         }
@@ -536,7 +545,10 @@ public final class ProtoMessageValidator {
         return tagLength == 0 ? 0 : BytesHash.ofTag(in, tagPosition, tagLength);
     }
 
-    /** Returns the hash of the message group, or 0 if there is none, like {@link SystemPropertyReader#groupHashOf}. */
+    /**
+     * Returns the hash of the message's FIFO message group (ordering key), or 0 if it has none. The hash equals that of
+     * {@link SystemPropertyReader#groupHashOf}.
+     */
     public int groupHash() {
         return groupLength == 0 ? 0 : BytesHash.ofTag(in, groupPosition, groupLength);
     }
@@ -581,8 +593,8 @@ public final class ProtoMessageValidator {
     }
 
     /**
-     * Infers the message type from the other fields. A transactional message cannot be distinguished from a normal one
-     * this way.
+     * Infers the type of a message that declares none, from fields such as its delivery time and message group. A
+     * transactional message has no such field, so it is reported as normal.
      */
     public int derivedType() {
         if (hasDeliveryTimestamp()) {

@@ -52,7 +52,10 @@ public final class SystemPropertyReader {
         texts(system(message, position, length), message, visitor);
     }
 
-    /** Visits keys as {@link #texts} does, but in bare system properties, as a compact batch stores them. */
+    /**
+     * Visits each message key like {@link #texts}, but the byte range holds only a message's system properties instead
+     * of the whole message. The Argosy client's batches store them that way.
+     */
     public static void textsOf(ByteBuffer system, int position, int length, RangeVisitor visitor) {
         texts(new ProtobufFieldCursor(system, position, position + length), system, visitor);
     }
@@ -66,7 +69,10 @@ public final class SystemPropertyReader {
         }
     }
 
-    /** Returns the {@link BytesHash#ofTag} of the message group, or 0 if there is none. */
+    /**
+     * Returns the hash of the message's FIFO message group (ordering key), computed with {@link BytesHash#ofTag}, or 0
+     * if it has none.
+     */
     public static int groupHashOf(ByteBuffer message, int position, int length) {
         ProtobufFieldCursor system = system(message, position, length);
         int hash = 0;
@@ -96,7 +102,8 @@ public final class SystemPropertyReader {
             seconds = timestamp.field == 1 ? timestamp.number : seconds;
             nanos = timestamp.field == 2 ? timestamp.number : nanos;
         }
-        // Clamp times before 1970 to 1, which is in the past and so means immediate delivery.
+        // Clamp a delivery time before 1970 to 1 ms, because 0 means "no delivery time". A time in the past causes
+        // immediate delivery.
         return Math.max(1, Math.min(seconds, Long.MAX_VALUE / 2000) * 1000 + nanos / 1_000_000);
     }
 }

@@ -10,14 +10,14 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * The delayed or half messages of a log entry that stores them as a compact batch (HOLD_COMPACT). Each message is
- * extracted from the batch on demand.
+ * The delayed or transactional messages of a log entry that stores them in the batch format of the Argosy client (a
+ * HOLD_COMPACT command). Each message is extracted from the batch on demand.
  */
 final class CompactPendingBatch implements PendingMessageBatch {
 
     /**
-     * The number of messages between saved cursor positions. They allow random access, which is needed because
-     * transactions end in any order while a cursor only moves forward.
+     * A cursor position is saved once per this many messages of the batch. A cursor only moves forward, but
+     * transactions end in any order, so the saved positions provide fast random access.
      */
     private static final int STRIDE = 32;
 
@@ -25,7 +25,10 @@ final class CompactPendingBatch implements PendingMessageBatch {
     private final CompactBatch batch;
     private final CompactBatchExpander messages;
 
-    /** The saved cursors, one per {@link #STRIDE} messages. Callers advance only copies of them. */
+    /**
+     * Cursors positioned at every {@link #STRIDE}-th message of the batch, as starting points for random access. They
+     * are never moved; a reader advances a copy.
+     */
     private final CompactBatchCursor[] cursors;
 
     CompactPendingBatch(StorePendingBatch hold) {

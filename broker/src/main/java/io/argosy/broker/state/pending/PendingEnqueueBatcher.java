@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
- * Batches pending messages that are ready to be enqueued into as few {@link ConditionalEnqueue} commands as possible. Each command
- * targets one queue.
+ * Combines delayed messages that are due, or transactional messages that are committed, into as few
+ * {@link ConditionalEnqueue} commands as possible. Each command appends to one queue.
  */
 public final class PendingEnqueueBatcher {
 
@@ -30,7 +30,11 @@ public final class PendingEnqueueBatcher {
     private final BiConsumer<ConditionalEnqueue, List<PendingMessage>> sink;
     private final Map<Queue, Group> groups = new LinkedHashMap<>();
 
-    /** @param sink receives each finished command together with its messages */
+    /**
+     * Creates a batcher whose commands carry the given timestamp.
+     *
+     * @param sink receives each finished command together with its messages
+     */
     public PendingEnqueueBatcher(long nowMillis, BiConsumer<ConditionalEnqueue, List<PendingMessage>> sink) {
         this.nowMillis = nowMillis;
         this.sink = sink;

@@ -13,9 +13,10 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The stored row for a log entry with pending messages: which messages are still pending, and the outcomes of the
- * others. An instance is a view of the stored bytes, whose layout the package documentation specifies. Only the applier
- * modifies a row, and only a {@link #copy} that readers cannot see yet.
+ * The state store row that tracks the delayed or transactional messages of one log entry. It records which messages
+ * still wait to be enqueued, and which were committed or canceled. An instance is a view of the stored bytes, whose
+ * layout the package documentation specifies. Only the applier thread modifies a row, and only a {@link #copy} that
+ * readers cannot see yet.
  */
 final class PendingEntryRow {
 
@@ -38,7 +39,7 @@ final class PendingEntryRow {
     private static final int USER_LENGTH = 34;
     private static final int STATUSES = 36;
 
-    // The status of each message in the row. The codes are persisted.
+    // The possible statuses of each delayed or transactional message in the row. The codes are persisted.
     private static final byte WAITS = 0;
     private static final byte WITHDRAWN = 1;
     private static final byte COMMITTED = 2;
@@ -60,8 +61,9 @@ final class PendingEntryRow {
     }
 
     /**
-     * Creates a row with all messages pending. Returns empty unless all are half messages, or all are due within
-     * {@link #SPREAD_MILLIS} of each other.
+     * Creates the row for a new log entry, with all its messages marked as waiting. The messages can share a row only
+     * if all are transactional, or all are delayed and due within {@link #SPREAD_MILLIS} of each other. Otherwise
+     * returns empty.
      */
     static Optional<PendingEntryRow> of(long logIndex, PendingMessageBatch batch, long entryTimeMillis) {
         int count = batch.count();
@@ -121,14 +123,17 @@ final class PendingEntryRow {
         return row.getShort(COUNT) & 0xffff;
     }
 
-    /** Returns how many messages are still pending in the log entry. */
+    /**
+     * Returns how many messages of the log entry still wait for their delivery time or the end of their transaction,
+     * excluding those copied to separate rows.
+     */
     int pendingCount() {
         return row.getShort(WAITING) & 0xffff;
     }
 
     /**
-     * Estimates the size of the pending messages from the entry's average message size, because the row has no
-     * per-message sizes.
+     * Estimates the total size of the log entry's messages that still wait to be enqueued. The estimate uses the
+     * average message size, because the row has no per-message sizes.
      */
     long pendingBytes() {
         return (long) row.getInt(SIZE) * pendingCount() / count();
@@ -139,14 +144,17 @@ final class PendingEntryRow {
     }
 
     /**
-     * Returns whether the row can be deleted: no message is pending, and no commit or cancellation needs to be
-     * remembered any longer.
+     * Returns whether the row can be deleted: all its messages have stopped waiting, and the time for remembering their
+     * commits and cancellations has passed.
      */
     boolean isExpired(long nowMillis) {
         return pendingCount() == 0 && nowMillis >= row.getLong(REMEMBERED);
     }
 
-    /** Returns a message without its bytes; empty if this row does not track it. */
+    /**
+     * Returns the metadata of the message at the given position in the log entry, without its bytes; empty if this row
+     * does not track that message.
+     */
     Optional<PendingMessage> find(int ordinal) {
         if (ordinal >= count() || status(ordinal) == LEFT) {
             return Optional.empty();
@@ -168,15 +176,18 @@ final class PendingEntryRow {
     }
 
     /**
-     * Records that a pending message was committed or canceled. The row is then kept for as long as that outcome must
-     * be remembered.
+     * Records that a delayed or transactional message was committed or canceled. The row's lifetime is extended, so
+     * that a retried request can still learn that outcome.
      */
     void end(PendingMessage ended) {
         setStatus(ended.ordinal(), ended.state() == State.COMMITTED ? COMMITTED : WITHDRAWN);
         row.putLong(REMEMBERED, Math.max(row.getLong(REMEMBERED), ended.expiryMillis()));
     }
 
-    /** Stops tracking a pending message, because it was enqueued or copied to a separate row of the state store. */
+    /**
+     * Stops tracking the message at the given position in the log entry, because it was enqueued or copied to a
+     * separate row of the state store.
+     */
     void untrack(int ordinal) {
         setStatus(ordinal, LEFT);
     }
@@ -185,7 +196,10 @@ final class PendingEntryRow {
         row.put(STATUSES + ordinal, fate).putShort(WAITING, (short) (pendingCount() - 1));
     }
 
-    /** Returns the earliest time that {@link #dues} yields. */
+    /**
+     * Returns the earliest delivery time of the row's waiting messages, or their arrival time if they are
+     * transactional. If no message is waiting, returns the time at which the row expires.
+     */
     long nextMillis() {
         if (pendingCount() == 0) {
             return row.getLong(REMEMBERED);
@@ -198,8 +212,9 @@ final class PendingEntryRow {
     }
 
     /**
-     * Returns the due times and IDs (tickets) of the pending messages in time order. If none is pending, returns the
-     * row's expiry time with the ID of one completed message.
+     * Returns the ID and time (delivery time, or arrival time if transactional) of each waiting message, in time order.
+     * If no message is waiting, returns one element for cleaning up the row: the row's expiry time, with the ID of a
+     * committed or canceled message.
      */
     Iterator<DueTicket> dues() {
         if (pendingCount() == 0) {
@@ -210,7 +225,8 @@ final class PendingEntryRow {
             return List.of(new DueTicket(nextMillis(), PendingMessage.ticket(logIndex, ended)))
                     .iterator();
         }
-        // A scan may iterate over many entries at once, so pack each message into an int and create objects lazily.
+        // A scan may hold iterators for many log entries at once. To save memory, pack each message's time and position
+        // into an int, and create the result objects lazily.
         int[] order = new int[pendingCount()];
         for (int i = 0, found = 0; found < order.length; i++) {
             if (status(i) == WAITS) {
@@ -242,7 +258,10 @@ final class PendingEntryRow {
         return row.get(STATUSES + ordinal);
     }
 
-    /** Returns a message's delivery time relative to the row's base time. */
+    /**
+     * Returns how many milliseconds after the log entry's earliest delivery time the given message is due; 0 for a
+     * transactional message.
+     */
     private int laterMillis(int ordinal) {
         return isOfHalves() ? 0 : row.getShort(STATUSES + count() + 2 * ordinal);
     }

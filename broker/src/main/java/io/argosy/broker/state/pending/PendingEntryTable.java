@@ -12,8 +12,8 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
- * Stores one row for each log entry that holds delayed or half messages. A row is written only once per batch of
- * applied entries, however often it changes.
+ * Keeps one state store row for each log entry that holds delayed or transactional messages. A row is written only once
+ * per batch of applied log entries, however often it changes within that batch.
  */
 final class PendingEntryTable {
 
@@ -23,20 +23,22 @@ final class PendingEntryTable {
     private static final int ROW_OVERHEAD_BYTES = 200;
 
     /**
-     * The leader is notified when the record of a commit or cancellation will expire within this time. Its periodic
-     * scans find the records that expire later.
+     * A row that only remembers commits and cancellations is deleted by the leader once it expires. If the row expires
+     * within this time, the leader is notified directly. Rows that expire later are found by the leader's periodic
+     * scans.
      */
     private static final long SOON_MILLIS = 60_000;
 
     /**
-     * The state of a row before and after the current apply batch.
+     * A log entry's row before and after the batch of log entries that is being applied.
      *
      * @param after empty if the row is deleted
      */
     private record Change(Optional<PendingEntryRow> before, Optional<PendingEntryRow> after) {
 
         /**
-         * Returns the row to store; empty if it has no pending messages and no commits or cancellations to remember.
+         * Returns the row to write to the store. Returns empty if the row is no longer needed, because it has neither a
+         * waiting message nor a commit or cancellation to remember.
          */
         Optional<PendingEntryRow> stored() {
             return after.filter(row -> !row.isExpired(0));
@@ -45,18 +47,24 @@ final class PendingEntryTable {
 
     private final StateStore store;
 
-    /** A cache that always matches the store: only the applier fills it, and it evicts a row before writing it. */
+    /**
+     * The recently written rows, by log index. This cache never differs from the store, because only the applier thread
+     * fills it, and that thread evicts a row before changing it in the store.
+     */
     private final LogIndexLruCache<PendingEntryRow> recent =
             new LogIndexLruCache<>(RECENT_BYTES_MAX, row -> row.encode().length + ROW_OVERHEAD_BYTES);
 
-    /** The changes of the current apply batch, by log index. */
+    /**
+     * The row changes made by the batch of log entries that is being applied, by log index. They are not in the store
+     * yet.
+     */
     private final Map<Long, Change> changes = new HashMap<>();
 
     PendingEntryTable(StateStore store) {
         this.store = store;
     }
 
-    // ---- any thread ----
+    // The following methods may be called on any thread.
 
     Optional<PendingEntryRow> find(long logIndex) {
         return recent.get(logIndex)
@@ -82,9 +90,11 @@ final class PendingEntryTable {
                 (key, value) -> visitor.test(PendingEntryRow.decode(PendingMessageKeys.numberOf(key), value)));
     }
 
-    // ---- applier thread ----
+    // The following methods are called only on the applier thread.
 
-    /** Returns an entry's row, including the changes of the current apply batch. */
+    /**
+     * Returns the row of the log entry with the given index, including changes that are not written to the store yet.
+     */
     Optional<PendingEntryRow> current(long logIndex) {
         Change change = changes.get(logIndex);
         return change == null ? find(logIndex) : change.after;
@@ -94,7 +104,10 @@ final class PendingEntryTable {
         changes.put(row.logIndex(), new Change(Optional.empty(), Optional.of(row)));
     }
 
-    /** Returns a mutable copy of an existing row, which is written with the current apply batch. */
+    /**
+     * Returns a mutable copy of a log entry's existing row. The copy is written to the store with the batch of log
+     * entries that is being applied.
+     */
     PendingEntryRow change(long logIndex) {
         return changeOf(logIndex).after.orElseThrow();
     }
@@ -115,9 +128,9 @@ final class PendingEntryTable {
     }
 
     /**
-     * Returns the first log index in [fromIndex, toIndex) that still holds a pending message, including changes that
-     * are not written yet. It scans separate marker keys instead of the rows, because millions of rows may describe
-     * only completed messages.
+     * Returns the first log index in [fromIndex, toIndex) whose entry holds a delayed or transactional message that is
+     * still waiting. Changes that are not written yet are included. Such entries have separate marker keys, which are
+     * scanned instead of the rows, because millions of rows may describe only finished messages.
      */
     OptionalLong firstPending(long fromIndex, long toIndex) {
         long[] first = {toIndex};
@@ -141,10 +154,10 @@ final class PendingEntryTable {
     }
 
     /**
-     * Writes the changes of the current apply batch.
+     * Adds all changed rows and their index keys to the store write batch.
      *
-     * @param nowMillis the entry time of the last change
-     * @param timed receives the indexed times that the leader must be notified of
+     * @param nowMillis the timestamp of the log entry that made the last change
+     * @param timed receives each time at which the leader must act, because a delayed message is due or a row expires
      */
     void index(StateStore.Batch batch, long nowMillis, LongConsumer timed) {
         changes.forEach((logIndex, change) -> {
@@ -166,8 +179,8 @@ final class PendingEntryTable {
             }
             PendingEntryRow row = after.get();
             batch.put(Family.META, PendingMessageKeys.ofEntry(logIndex), row.encode());
-            // The time index holds a copy of the row, so that a scan sees one consistent state. Otherwise it could miss
-            // messages that are concurrently moved to separate rows.
+            // The index by time stores a full copy of the row, so that a scan of that index sees one consistent state.
+            // Looking up the row separately could miss messages that are concurrently moved to their own rows.
             batch.put(Family.META, key.orElseThrow(), row.encode());
             if (!row.hasOpenTransactions() && (row.pendingCount() > 0 || row.isExpired(nowMillis + SOON_MILLIS))) {
                 timed.accept(row.nextMillis());
@@ -186,7 +199,7 @@ final class PendingEntryTable {
         return !changes.isEmpty();
     }
 
-    /** Caches the changed rows, once the apply batch is in the store. */
+    /** Caches the changed rows. Called after the changes have been written to the store. */
     void visible() {
         changes.forEach((logIndex, change) -> change.stored().ifPresent(row -> recent.put(logIndex, row)));
         changes.clear();

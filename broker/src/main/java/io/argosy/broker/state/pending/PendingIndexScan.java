@@ -10,9 +10,9 @@ import java.util.PriorityQueue;
 import java.util.function.Predicate;
 
 /**
- * Scans the index of delayed or half messages in time order. A log entry with several messages has only one index key,
- * at the time of its earliest pending message. The scan therefore merges the entry's later messages with the keys that
- * follow.
+ * Iterates over delayed or transactional messages in time order, using an index in the state store. A log entry with
+ * several such messages has only one index key, at the time of its earliest waiting message. The scan therefore
+ * merge-sorts the entry's later messages with the index keys that follow.
  */
 final class PendingIndexScan {
 
@@ -28,7 +28,10 @@ final class PendingIndexScan {
         this.visitor = visitor;
     }
 
-    /** Scans the given index as {@link PendingMessageTable#scan(DueTicket, long, Predicate)} describes. */
+    /**
+     * Visits the messages of one index (by due time, or by arrival time) in order, starting at {@code from} and ending
+     * before {@code toMillis}, until the visitor returns false.
+     */
     static void run(StateStore store, byte index, DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan scan = new PendingIndexScan(from, visitor);
         long firstOfEntry = PendingMessage.ticket(PendingMessage.logIndexOf(from.ticket()), 0);

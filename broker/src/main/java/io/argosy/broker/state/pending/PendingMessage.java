@@ -6,13 +6,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A delayed or half message that is not enqueued yet, or the outcome record of one that was canceled or committed.
+ * A delayed or transactional message that is not in its queue yet. An instance can also be an outcome record, which
+ * remembers that such a message was canceled or committed.
  *
- * @param ticket the message's permanent id: {@code logIndex << 16 | ordinal} of the entry that stored it
- * @param dueMillis the delivery time of a delayed message, the arrival time of a half message, or the commit time of a
- *     committed message with its own row
+ * @param ticket the message's permanent id: {@code logIndex << 16 | position} of the log entry that stored it
+ * @param dueMillis the delivery time of a delayed message, or the arrival time of a transactional message. In the
+ *     separately stored outcome record of a committed message, it is the commit time
  * @param tagHash the hash of the tag, as stored in the queue index; valid only if the bytes are present
- * @param user the sender of a half message; empty if unknown, and for other messages
+ * @param user the sender of a transactional message; empty if unknown, and for other messages
  * @param bytes the message as it was sent; empty in an outcome record, and unavailable while {@link #isInLog} is true
  */
 public record PendingMessage(
@@ -25,7 +26,11 @@ public record PendingMessage(
         String user,
         ByteBuffer bytes) {
 
-    /** How long the state remembers that a message was canceled, counted from its due time. */
+    /**
+     * How long the state remembers that a delayed or transactional message was canceled, so that a retried request gets
+     * a consistent response. The period starts at the message's delivery time, or its arrival time if it is
+     * transactional.
+     */
     public static final long WITHDRAWN_REMEMBERED_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final long COMMITTED_REMEMBERED_MILLIS = TimeUnit.MINUTES.toMillis(10);
@@ -34,18 +39,27 @@ public record PendingMessage(
 
     private static final byte VERSION = 1;
 
-    /** The layout version that stores the user name, with a two-byte length, before the message. */
+    /**
+     * The version of the stored row layout in which the sender's user name, with a two-byte length, precedes the
+     * message bytes.
+     */
     private static final byte VERSION_WITH_USER = 2;
 
     private static final int BYTES_POSITION = 22;
 
-    /** The state of a pending message. The codes are persisted, and the package documentation lists the transitions. */
+    /**
+     * The state of a delayed or transactional message. The codes are persisted, and the package documentation lists the
+     * transitions.
+     */
     public enum State {
         /** A delayed message that awaits its delivery time. */
         WAITS(0),
         /** A message that was canceled or rolled back, and will not be delivered. */
         WITHDRAWN(1),
-        /** A half message that awaits the end of its transaction. */
+        /**
+         * A transactional message that waits for its transaction to commit or roll back. RocketMQ calls it a half
+         * message.
+         */
         HALF(2),
         COMMITTED(3);
 
@@ -65,17 +79,24 @@ public record PendingMessage(
         }
     }
 
-    /** Returns the ticket (the permanent id) of the pending message with this ordinal in a log entry. */
+    /**
+     * Returns the permanent ID (ticket) of a delayed or transactional message, given the log entry that stored it and
+     * its position in that entry.
+     */
     public static long ticket(long logIndex, int ordinal) {
         return logIndex << 16 | ordinal;
     }
 
-    /** Returns the log index of the entry that stored the pending message with this ID (ticket). */
+    /**
+     * Returns the log index of the entry that stored the delayed or transactional message with the given ID (ticket).
+     */
     public static long logIndexOf(long ticket) {
         return ticket >>> 16;
     }
 
-    /** Returns the position, within its log entry, of the pending message with this ID (ticket). */
+    /**
+     * Returns the position, within its log entry, of the delayed or transactional message with the given ID (ticket).
+     */
     static int ordinalOf(long ticket) {
         return (int) (ticket & 0xffff);
     }
@@ -89,8 +110,8 @@ public record PendingMessage(
     }
 
     /**
-     * Returns whether the message is pending and its bytes are only in the log, from where {@link PendingMessageReader} reads
-     * them.
+     * Returns whether the message still waits to be enqueued and this object lacks its bytes.
+     * {@link PendingMessageReader} can then read the bytes from the Raft log.
      */
     public boolean isInLog() {
         return isPending() && !bytes.hasRemaining();
@@ -99,7 +120,8 @@ public record PendingMessage(
     /**
      * Returns the serialized message.
      *
-     * @throws IllegalStateException if {@link #isInLog} is true, so that empty bytes are never mistaken for the message
+     * @throws IllegalStateException if the bytes have not been read from the log yet ({@link #isInLog}), so that an
+     *     empty buffer is never mistaken for the message
      */
     @Override
     public ByteBuffer bytes() {
@@ -124,8 +146,8 @@ public record PendingMessage(
     }
 
     /**
-     * Returns the command that cancels this message. For a message that has already ended, the command removes its
-     * expired record.
+     * Returns the command that cancels this message. If the message was already committed or canceled, the command
+     * instead deletes the record of that outcome, provided that the record has expired.
      */
     public CancelPendingMessage withdrawal(long nowMillis) {
         return new CancelPendingMessage(nowMillis, ticket, topicId);

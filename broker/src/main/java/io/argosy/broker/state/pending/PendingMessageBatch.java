@@ -9,12 +9,16 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * The delayed or half messages of one log entry, all for the same queue. An instance is an immutable view of the
- * entry's payload.
+ * The delayed or transactional messages of one log entry, all for the same queue. An instance is an immutable view of
+ * the entry's payload.
  */
 public interface PendingMessageBatch {
 
-    /** @throws IllegalArgumentException if the payload is not a HOLD or HOLD_COMPACT command */
+    /**
+     * Wraps the payload of a log entry that stores delayed or transactional messages.
+     *
+     * @throws IllegalArgumentException if the payload is not a HOLD or HOLD_COMPACT command
+     */
     static PendingMessageBatch of(ByteBuffer payload) {
         return Command.kindOf(payload) == Command.Kind.HOLD_COMPACT
                 ? of(StorePendingBatch.decode(payload))
@@ -55,12 +59,18 @@ public interface PendingMessageBatch {
     /** Returns one serialized apache.rocketmq.v2.Message, which may be a view of the payload. */
     ByteBuffer message(int ordinal);
 
-    /** Returns the command that stored the messages as a compact batch; empty if they were sent individually. */
+    /**
+     * Returns the log entry's command if it stores the messages in the batch format of the Argosy client; empty if they
+     * are individually encoded.
+     */
     default Optional<StorePendingBatch> compactCommand() {
         return Optional.empty();
     }
 
-    /** Returns the compact batch of the entry; empty if the messages were sent individually. */
+    /**
+     * Returns the messages in the batch format of the Argosy client, if the log entry stores them that way; empty if
+     * they are individually encoded.
+     */
     default Optional<CompactBatch> compact() {
         return compactCommand().map(StorePendingBatch::batch);
     }

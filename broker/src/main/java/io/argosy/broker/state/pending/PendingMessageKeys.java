@@ -3,10 +3,13 @@ package io.argosy.broker.state.pending;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Builds the state store keys of pending messages. The package documentation specifies their layout. */
+/**
+ * Builds the state store keys for delayed and transactional messages. The package documentation specifies their layout.
+ */
 final class PendingMessageKeys {
 
-    // The key prefixes of the two time indexes: by due time, and by arrival time of half messages.
+    // The key prefixes of two indexes. TIME orders delayed messages by delivery time, and records of commits and
+    // cancellations by expiry. HALF orders uncommitted transactional messages by arrival time.
     static final byte TIME = 2;
     static final byte HALF = 4;
 
@@ -31,12 +34,18 @@ final class PendingMessageKeys {
         return ByteBuffer.allocate(9).put(ENTRY).putLong(logIndex).array();
     }
 
-    /** Returns the key that marks a log entry as still holding a pending message. */
+    /**
+     * Returns the key that marks a log entry as holding a delayed or transactional message that is still waiting. A
+     * marked entry must not be deleted from the log.
+     */
     static byte[] inLog(long logIndex) {
         return ByteBuffer.allocate(9).put(IN_LOG).putLong(logIndex).array();
     }
 
-    /** Extracts the number from a key: the ID (ticket) of a pending message, or the log index of an entry. */
+    /**
+     * Returns the 8-byte number that follows a key's prefix. Depending on the kind of key, it is the ID of a delayed or
+     * transactional message, or a log index.
+     */
     static long numberOf(byte[] key) {
         return ByteBuffer.wrap(key).getLong(1);
     }
@@ -50,8 +59,9 @@ final class PendingMessageKeys {
     }
 
     /**
-     * Returns the time index key of a log entry. It has an extra byte, so that it cannot collide with the key of the
-     * entry's first message, which may be indexed separately with the same time.
+     * Returns the key under which all delayed or transactional messages of a log entry are indexed by time. An extra
+     * byte distinguishes it from the key of the entry's first message, which may be indexed separately with the same
+     * time.
      */
     static byte[] entryInIndex(byte index, long timeMillis, long logIndex) {
         return Arrays.copyOf(inIndex(index, timeMillis, PendingMessage.ticket(logIndex, 0)), IN_INDEX_BYTES + 1);

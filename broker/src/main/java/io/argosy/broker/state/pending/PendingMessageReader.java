@@ -7,25 +7,25 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Reads the bytes of pending messages from the log. Calls may block on disk I/O, so the applier thread must not make
- * them.
+ * Reads the bytes of delayed and uncommitted transactional messages from the Raft log. Calls may block on disk I/O, so
+ * the applier thread must not make them.
  */
 public final class PendingMessageReader {
 
     /**
-     * The size of the entry cache. It is needed because messages are requested one at a time, alternating between many
-     * entries.
+     * The maximum size of the cache of log entries. Callers request one message at a time and alternate between many
+     * entries, so each entry would otherwise be read many times.
      */
     private static final long RECENT_BYTES_MAX = 16 << 20;
 
-    /** The estimated heap overhead of each cached entry, without that of its messages. */
+    /** The estimated heap overhead of each cached log entry, in addition to the overhead per message. */
     private static final int ENTRY_OVERHEAD_BYTES = 512;
 
     private static final int MESSAGE_OVERHEAD_BYTES = 48;
 
     /**
-     * Thrown if this replica cannot read the log entry of a pending message, because the entry is corrupt or not yet
-     * backfilled.
+     * Thrown if this replica cannot read the log entry of a delayed or transactional message, because the entry is
+     * corrupt or has not been copied from another replica yet.
      */
     public static final class UnreadableException extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -47,10 +47,11 @@ public final class PendingMessageReader {
     }
 
     /**
-     * Returns the pending message with its bytes. If its log entry was trimmed meanwhile, the message is looked up
-     * again. The result is then its copy in the state store, the record of its commit or cancellation, or empty.
+     * Returns the given delayed or transactional message with its bytes read from the log. If the log entry has been
+     * deleted in the meantime, returns what the state store now has for the message: a copy, the record of its commit
+     * or cancellation, or nothing.
      *
-     * @throws UnreadableException if the message is pending in a log entry that cannot be read
+     * @throws UnreadableException if the message is still waiting in a log entry that cannot be read
      */
     public Optional<PendingMessage> withBytes(PendingMessage message) {
         if (!message.isInLog()) {
@@ -69,7 +70,7 @@ public final class PendingMessageReader {
         return Optional.of(withBytes(message, batch));
     }
 
-    /** Returns the message with its bytes, taken from the {@link #batch} of its log entry. */
+    /** Returns the given message with its bytes filled in from the already loaded messages of its log entry. */
     public static PendingMessage withBytes(PendingMessage message, PendingMessageBatch batch) {
         ByteBuffer bytes = batch.message(message.ordinal());
         // Copy a message that is a small part of its entry, because a view would keep the whole entry in memory.
@@ -80,7 +81,8 @@ public final class PendingMessageReader {
     }
 
     /**
-     * Returns all messages of a log entry, including those that are no longer pending.
+     * Returns all delayed or transactional messages of a log entry, including those that have since been enqueued or
+     * canceled.
      *
      * @throws UnreadableException if the entry cannot be read
      */

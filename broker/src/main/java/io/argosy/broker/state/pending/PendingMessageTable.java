@@ -30,21 +30,25 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The replicated state of delayed and half messages. The state store has either one row for all messages of a log entry
- * or one row per message (see the package documentation), but callers always see individual messages. Rows are read on
- * demand, so their number does not affect startup time.
+ * The replicated state of pending messages: delayed messages that are not due yet, and transactional messages that are
+ * not committed yet. The state store has either one row for all messages of a log entry or one row per message (see the
+ * package documentation), but callers always see individual messages. Rows are read on demand, so their number does not
+ * affect startup time.
  */
 public final class PendingMessageTable implements CommandApplier {
 
-    /** Delayed messages of a log entry share one row if their delivery times differ by less than this. */
+    /**
+     * The delayed messages of a log entry share one state store row if their delivery times differ by less than this.
+     * Otherwise each message gets its own row.
+     */
     public static final int SPREAD_MILLIS = PendingEntryRow.SPREAD_MILLIS;
 
-    /** The result of canceling a pending message. */
+    /** The result of canceling a delayed message or rolling back a transactional message. */
     public enum CancelResult {
         DONE,
         /** The message had already been canceled. */
         AGAIN,
-        /** The message is not pending: it was already enqueued, or its topic was deleted. */
+        /** The message can no longer be canceled: it was already appended to its queue, or its topic was deleted. */
         GONE,
         /** The message's transaction was already committed. */
         COMMITTED,
@@ -52,7 +56,7 @@ public final class PendingMessageTable implements CommandApplier {
         OTHER_TOPIC
     }
 
-    /** The number and total size of all pending messages. */
+    /** The number and total size of all delayed and transactional messages that still wait to be enqueued. */
     public record Totals(long messages, long bytes) {}
 
     private final StateStore store;
@@ -61,7 +65,8 @@ public final class PendingMessageTable implements CommandApplier {
     private final List<LongConsumer> listeners = new CopyOnWriteArrayList<>();
     private volatile Totals totals = new Totals(0, 0);
 
-    // The changes that are not written to the store yet. Later entries in the same batch must see them.
+    // The per-message rows that have changed but are not written to the store yet. Later log entries that are applied
+    // in the same batch must see these changes.
     private final Map<Long, Optional<PendingMessage>> changed = new HashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(META);
     private long earliestMillis = Long.MAX_VALUE;
@@ -87,33 +92,34 @@ public final class PendingMessageTable implements CommandApplier {
                 .orElse(new Totals(0, 0));
     }
 
-    // ---- any thread ----
+    // The following methods may be called on any thread.
 
     public Totals totals() {
         return totals;
     }
 
     /**
-     * Registers a listener for the earliest due time that each apply batch adds to the index. The listener runs on the
-     * applier thread and must not block.
+     * Registers a listener that is notified when applied log entries schedule new work, such as a delayed message. The
+     * listener receives the earliest new due time. It runs on the applier thread and must not block.
      */
     public void onScheduled(LongConsumer listener) {
         listeners.add(listener);
     }
 
     /**
-     * Looks up a message by its ID (ticket). The result has no bytes while they are {@linkplain PendingMessage#isInLog
-     * only in the log}.
+     * Looks up a delayed or transactional message by its ID (ticket). If the message's bytes are
+     * {@linkplain PendingMessage#isInLog only in the Raft log}, the result contains just its metadata.
      */
     public Optional<PendingMessage> find(long ticket) {
-        // Check the log entry's shared row first, because a message may concurrently move from there to a separate row,
-        // but never back.
+        // Look in the row that all messages of the log entry share before the message's own row. A message can
+        // concurrently move from the shared row to its own, but never back, so this order cannot miss it.
         return inRow(entries.find(PendingMessage.logIndexOf(ticket)), ticket).or(() -> ownRow(ticket));
     }
 
     /**
      * Returns a caching variant of {@link #find}, for looking up many messages on one thread. It reads each log entry's
-     * row only once, so it can return a message as pending that has ended since.
+     * row only once, so it may report a message as still waiting although the message has since been enqueued or
+     * canceled.
      */
     public LongFunction<Optional<PendingMessage>> cachingFinder() {
         Map<Long, Optional<PendingEntryRow>> rows = new HashMap<>();
@@ -130,9 +136,10 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Visits the IDs (tickets) of pending messages in order of due time, until the visitor returns false. If a log
-     * entry has a pending message that is due before the range, its later messages are omitted; {@link #onScheduled}
-     * reports them once that message is no longer pending.
+     * Visits the IDs of the delayed messages that are due in a time range, and of the commit and cancellation records
+     * that expire in it, in time order until the visitor returns false. A log entry is indexed under its earliest
+     * waiting message. If that message is due before the range, the entry's other messages are skipped too;
+     * {@link #onScheduled} reports them once that message is enqueued or canceled.
      *
      * @param fromMillis the start of the range, inclusive
      * @param toMillis the end of the range, exclusive
@@ -141,24 +148,31 @@ public final class PendingMessageTable implements CommandApplier {
         PendingIndexScan.run(store, PendingMessageKeys.TIME, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
-    /** Visits the IDs (tickets) of pending messages in order of due time, starting at the given time and ID. */
+    /**
+     * Visits the IDs of due delayed messages and of expiring commit and cancellation records in time order, starting at
+     * the given time and ID, until the visitor returns false.
+     */
     public void scan(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.TIME, from, toMillis, visitor);
     }
 
-    /** Visits the IDs (tickets) of half messages in order of arrival time, until the visitor returns false. */
+    /**
+     * Visits the IDs of uncommitted transactional messages in order of arrival time, until the visitor returns false.
+     */
     public void scanHalves(long fromMillis, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.HALF, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
-    /** Visits the IDs (tickets) of half messages in order of arrival time, starting at the given time and ID. */
+    /**
+     * Visits the IDs of uncommitted transactional messages in order of arrival time, starting at the given time and ID.
+     */
     public void scanHalves(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.HALF, from, toMillis, visitor);
     }
 
     /**
-     * Visits the messages that are pending in log entries [fromIndex, toIndex) in log order, until the visitor returns
-     * false.
+     * Visits the waiting delayed and transactional messages whose bytes are only in the log entries [fromIndex,
+     * toIndex). Proceeds in log order until the visitor returns false.
      */
     public void scanInLog(long fromIndex, long toIndex, Predicate<PendingMessage> visitor) {
         if (totals.messages > 0) {
@@ -166,7 +180,10 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /** Visits all messages that are pending in the log, newest entry first, until the visitor returns false. */
+    /**
+     * Visits all waiting delayed and transactional messages whose bytes are only in the Raft log, newest log entry
+     * first, until the visitor returns false.
+     */
     public void scanInLogBackwards(Predicate<PendingMessage> visitor) {
         entries.scanBackwards(row -> visit(row, visitor));
     }
@@ -181,8 +198,9 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Visits the messages that are stored individually in the state store, including records of commits and
-     * cancellations, until the visitor returns false. The order is by message ID (ticket), ascending or descending.
+     * Visits the delayed and transactional messages that have their own row in the state store, including records of
+     * commits and cancellations, until the visitor returns false. The order is by message ID (ticket), ascending or
+     * descending.
      *
      * @param fromTicket the start of the range, inclusive
      * @param toTicket the end of the range, exclusive
@@ -200,8 +218,8 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * The ID (ticket) of a pending message, and the time at which it needs action. Instances sort in scan order: by
-     * time, then by ticket.
+     * The ID (ticket) of a delayed or transactional message, and the time under which it is indexed, such as its
+     * delivery time. Instances sort in scan order: by time, then by ID.
      */
     public record DueTicket(long millis, long ticket) implements Comparable<DueTicket> {
 
@@ -211,7 +229,10 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /** Returns the first due time at or after the given time; empty if there is none. */
+    /**
+     * Returns the next time, at or after the given one, at which a delayed message is due or the record of a commit or
+     * cancellation expires; empty if there is none.
+     */
     public OptionalLong nextTime(long fromMillis) {
         long[] found = {-1};
         scan(fromMillis, Long.MAX_VALUE, due -> {
@@ -221,10 +242,10 @@ public final class PendingMessageTable implements CommandApplier {
         return found[0] < 0 ? OptionalLong.empty() : OptionalLong.of(found[0]);
     }
 
-    // ---- applier thread ----
+    // The following methods are called only on the applier thread.
 
     /**
-     * Stores all messages of a log entry as pending, until their delivery time or the end of their transaction. Each
+     * Records the messages of a log entry as waiting for their delivery time or for the end of their transaction. Each
      * message's ID (ticket) is derived from the log index and its position in the entry.
      */
     public void hold(long logIndex, PendingMessageBatch batch, long entryTimeMillis) {
@@ -241,7 +262,7 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /** Stores one message of a log entry as pending, in a separate row of the state store. */
+    /** Stores one delayed or transactional message, with its bytes, in its own row of the state store. */
     public void holdAlone(long ticket, PendingMessageBatch batch, int ordinal, long entryTimeMillis) {
         PendingReleaseCondition until = batch.until(ordinal);
         boolean half = until instanceof PendingReleaseCondition.Commit;
@@ -266,8 +287,9 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Ends a message's pending state, because it is due or its transaction committed. Returns false if it was no longer
-     * pending, because another entry came first or this entry is a duplicate.
+     * Marks a delayed or transactional message as enqueued, because it is due or its transaction has committed. Returns
+     * false if an earlier log entry has already enqueued or canceled the message, in which case the caller must not
+     * enqueue it.
      */
     public boolean take(long ticket, long entryTimeMillis) {
         runMillis = entryTimeMillis;
@@ -285,7 +307,10 @@ public final class PendingMessageTable implements CommandApplier {
         return message.isPresent();
     }
 
-    /** Replaces a pending message with a record of its commit or cancellation, which expires later. */
+    /**
+     * Replaces a delayed or transactional message with a record of its commit or cancellation. The record is kept for a
+     * limited time, to answer retried requests.
+     */
     private void end(PendingMessage message, PendingMessage ended) {
         if (message.isInLog()) {
             settle(message, row -> row.end(ended));
@@ -298,13 +323,16 @@ public final class PendingMessageTable implements CommandApplier {
                 new byte[0]);
         count(-1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
-            // Notify the leader of the record's expiry time. It is already in the past if the transaction was open for
-            // over a day.
+            // Notify the leader of when the cancellation record expires, so that it deletes the record. That time has
+            // already passed if the transaction was open for over a day.
             timed(ended.expiryMillis());
         }
     }
 
-    /** Updates the entry's row and the totals for a message that is no longer pending in the log. */
+    /**
+     * Changes the status of one message in the row that all messages of its log entry share, and subtracts the message
+     * from the totals of waiting messages.
+     */
     private void settle(PendingMessage message, Consumer<PendingEntryRow> how) {
         PendingEntryRow row = entries.change(message.logIndex());
         long bytesBefore = row.pendingBytes();
@@ -313,10 +341,10 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Returns the highest log index that may be trimmed. A trim stops before the first entry that still holds a pending
-     * message.
+     * Returns the highest index, at most {@code wantedIndex}, up to which the log may be deleted. Deletion must stop
+     * before the first entry that holds a delayed or transactional message that is still waiting.
      *
-     * @param trimmedIndex the log index of the previous trim
+     * @param trimmedIndex the index up to which the log has already been deleted
      */
     public long trimmable(long trimmedIndex, long wantedIndex) {
         if (totals.messages == 0) {
@@ -359,16 +387,16 @@ public final class PendingMessageTable implements CommandApplier {
 
     private void copyToStore(CopyPendingToStore.Message kept) {
         current(kept.ticket()).filter(PendingMessage::isInLog).ifPresent(message -> {
-            // Add the copy before removing the original, so that the message count never drops to 0 in between. A
-            // reader that sees 0 skips its scan.
+            // Add the message's new row before removing it from its log entry's row, so that the count of waiting
+            // messages never drops to 0 in between. A concurrent reader that sees 0 would skip its scan.
             add(message.with(kept.tagHash(), kept.bytes()));
             settle(message, row -> row.untrack(message.ordinal()));
         });
     }
 
     /**
-     * Deletes the record of a message's commit or cancellation if it has expired, and returns whether it did. Records
-     * that share a row are deleted together, when the last one expires.
+     * Deletes the record of a message's commit or cancellation if the record has expired, and returns whether it did.
+     * If the messages of a log entry share one row, their records are deleted together when the last one expires.
      */
     private boolean deleteIfExpired(PendingMessage message, long entryTimeMillis) {
         Optional<PendingEntryRow> row = entries.current(message.logIndex())
@@ -454,7 +482,9 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /** Returns the time index key of a pending message that is stored individually in the state store. */
+    /**
+     * Returns the key under which a delayed or transactional message with its own state store row is indexed by time.
+     */
     private static byte[] keyInIndex(PendingMessage message) {
         return PendingMessageKeys.inIndex(
                 message.state() == State.HALF ? PendingMessageKeys.HALF : PendingMessageKeys.TIME,

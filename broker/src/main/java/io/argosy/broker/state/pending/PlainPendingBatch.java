@@ -5,7 +5,10 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
 import java.nio.ByteBuffer;
 
-/** The delayed or half messages of a log entry that stores each message individually (a HOLD command). */
+/**
+ * The delayed or transactional messages of a log entry that stores each one as a separate protobuf message (a HOLD
+ * command).
+ */
 final class PlainPendingBatch implements PendingMessageBatch {
 
     private final StorePendingMessages hold;

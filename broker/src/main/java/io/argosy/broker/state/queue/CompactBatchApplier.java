@@ -28,17 +28,17 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * Applies log entries with compact batches. It assigns a batch the next offsets of its queue, unless the same or a
- * newer batch of that producer was already stored. Delayed and half messages get IDs (tickets) instead, and get offsets
- * when they are enqueued.
+ * Applies log entries that hold compact batches, the batch format of the Argosy client. A batch gets the next offsets
+ * of its queue, unless the same or a newer batch of that producer was already stored. Delayed and transactional
+ * messages get only IDs at first, and get offsets when they are due or committed.
  *
  * <p>A producer has at most one batch in flight per queue, so its latest sequence number suffices for deduplication. A
  * batch with newer message ids is never a duplicate, because clients up to commit 87d45687 restart at sequence number 1
  * if a queue was missing from their route for a while.
  *
- * <p>After deduplication, the applier checks that a batch's message groups belong to its queue. A rejection is
- * remembered, so that retries of the batch are rejected too. The producer can therefore safely resend the messages
- * another way.
+ * <p>After deduplication, a batch is rejected if its FIFO message groups (ordering keys) do not hash to its queue. The
+ * rejection is remembered, so that retries of the batch are rejected too. The producer can therefore resend the
+ * messages another way without creating duplicates.
  */
 public final class CompactBatchApplier implements CommandApplier {
 
@@ -52,12 +52,15 @@ public final class CompactBatchApplier implements CommandApplier {
     static final int ROWS_MAX = 1_000_000;
 
     /**
-     * The maximum number of log entries with batches for several queues that are remembered for deduplication; about 85
-     * bytes each. Replicas must agree on the limit, so another value needs a feature level.
+     * The maximum number of multi-queue log entries whose batches are remembered for deduplication; about 85 bytes
+     * each. All replicas must evict at the same limit, so changing it needs a new feature level.
      */
     private static final int ENTRY_ROWS_MAX = 1 << 17;
 
-    /** Recorded instead of an offset for a batch whose message groups do not belong to its queue. */
+    /**
+     * The value that the deduplication state stores in place of an offset for a batch that was rejected, because its
+     * FIFO message groups (ordering keys) hash to another queue.
+     */
     private static final long MISPLACED = -1;
 
     private final TopicTable topics;
@@ -118,8 +121,9 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     /**
-     * Enqueues the messages that are still pending, and returns their number. Messages for a purged topic are dropped.
-     * A soft-deleted topic still receives them, because it may be restored.
+     * Appends a batch of delayed or transactional messages to its queue, skipping any that were already enqueued or
+     * canceled. Returns the number of messages that were still waiting. If the topic was deleted permanently, the
+     * messages are dropped. A soft-deleted topic still receives them, because it may be restored.
      */
     private Integer release(long logIndex, ReleasePendingBatch release, long entryTimeMillis) {
         CompactBatch batch = release.batch();
@@ -194,7 +198,10 @@ public final class CompactBatchApplier implements CommandApplier {
         return new PublishOutcome.Stored(base);
     }
 
-    /** Returns the deduplication row of the batch's producer and queue; negative if there is none. */
+    /**
+     * Returns the row of the deduplication table that holds the latest batch of this batch's producer and queue;
+     * negative if there is none.
+     */
     private int rowOf(CompactBatch batch) {
         return batch.producer() == 0
                 ? -1
@@ -211,7 +218,10 @@ public final class CompactBatchApplier implements CommandApplier {
                 : new PublishOutcome.Superseded();
     }
 
-    /** Returns whether the batch has newer message ids than the recorded ones. The id counter may wrap around. */
+    /**
+     * Returns whether the batch's message ids are newer than all ids recorded for its producer and queue, in which case
+     * it cannot be a duplicate. The comparison allows the counter in the ids to wrap around.
+     */
     private boolean hasNewerIds(CompactBatch batch, int row) {
         long known = producers.sequences().idCounter(row);
         return known != ID_UNKNOWN && batch.idCounter() - (int) known > 0;
@@ -262,8 +272,9 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     /**
-     * Returns the newest message id counter, from either the recorded value or the batch. The batch's own value can be
-     * older, if the producer redirected it from another queue.
+     * Returns the message id counter to record for the batch's producer and queue: the newer of the recorded counter
+     * and the batch's own. The batch's counter can be the older one if the producer first built the batch for another
+     * queue.
      */
     private int newestId(CompactBatch batch, int row) {
         ProducerSequenceTable sequences = producers.sequences();
@@ -272,8 +283,9 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     /**
-     * Drops deduplication rows of a restored topic that could make a new batch look like a duplicate. Producers number
-     * their batches per topic name, and may have restarted at 1.
+     * After a deleted topic is restored, drops the deduplication state that could make a new batch look like a
+     * duplicate. Producers number their batches per topic name, so they may have restarted at sequence number 1 in the
+     * meantime.
      */
     private void topicRestored(int topicId, boolean renamed) {
         ProducerSequenceTable sequences = producers.sequences();

@@ -59,14 +59,14 @@ public final class ConsecutiveMessageRange {
         return target.array();
     }
 
-    /** Encodes the index record for one batch of a log entry that holds batches for several queues. */
+    /** Encodes the queue index record for one batch of a log entry that holds batches for several queues. */
     static byte[] encodePart(long logIndex, int firstOrdinal, int count, long timestampMillis, TagHashes tags) {
         byte[] value = encode(logIndex, firstOrdinal, count, timestampMillis, tags, TagHashes.NONE);
         value[0] = VERSION_MULTI;
         return value;
     }
 
-    /** Returns the length of the encoded run that starts at the position. */
+    /** Returns the length in bytes of the encoded message range that starts at the given position of the array. */
     static int encodedBytes(byte[] bytes, int position) {
         requireRunAt(bytes, position);
         int forms = bytes[position + 1];
@@ -107,12 +107,12 @@ public final class ConsecutiveMessageRange {
         return ByteBuffer.wrap(value).getLong(2);
     }
 
-    /** Returns whether the run's log entry also holds batches for other queues. */
+    /** Returns whether the log entry that holds these messages also holds batches for other queues. */
     public boolean sharesEntry() {
         return value[0] == VERSION_MULTI;
     }
 
-    /** Returns the ordinal of the run's first message in its log entry. */
+    /** Returns the zero-based position of this range's first message among all messages of its log entry. */
     public int firstOrdinal() {
         return (ByteBuffer.wrap(value).getShort(10) & 0xffff) + skipped;
     }
@@ -131,17 +131,19 @@ public final class ConsecutiveMessageRange {
         return baseOffset() + count;
     }
 
-    /** Returns the entry time of the run's log entry, which is the store time of its messages. */
+    /** Returns the timestamp of the log entry that holds these messages, which is also their store time. */
     public long timestampMillis() {
         return ByteBuffer.wrap(value).getLong(14);
     }
 
-    /** Returns the tag hash ({@code BytesHash#ofTag}) of the run's i-th message, or 0 if it has no tag. */
+    /** Returns the tag hash ({@code BytesHash#ofTag}) of the i-th message in this range, or 0 if it has no tag. */
     public int tagHash(int i) {
         return hash(value[1] & 0xf, TAGS_POSITION, i);
     }
 
-    /** Returns the message group hash of the run's i-th message, or 0 if it has no message group. */
+    /**
+     * Returns the hash of the FIFO message group (ordering key) of the i-th message in this range, or 0 if it has none.
+     */
     public int groupHash(int i) {
         int tags = hashes(value[1] & 0xf, ByteBuffer.wrap(value).getShort(12) & 0xffff);
         return hash(value[1] >> 4, TAGS_POSITION + 4 * tags, i);
@@ -155,7 +157,7 @@ public final class ConsecutiveMessageRange {
         };
     }
 
-    /** Returns the part of this run in [fromOffset, toOffset), which must not be empty. */
+    /** Returns the messages of this range whose offsets are in [fromOffset, toOffset). There must be at least one. */
     public ConsecutiveMessageRange between(long fromOffset, long toOffset) {
         long from = Math.max(fromOffset, baseOffset());
         long to = Math.min(toOffset, endOffset());

@@ -40,7 +40,10 @@ final class DedupKeyIterator {
         return new DedupKeyIterator(batch, batch.topicId(), 0, batch.count(), batch.messagesPosition());
     }
 
-    /** Returns one iterator for each target queue of an atomic send. */
+    /**
+     * Returns one iterator for each target queue of an atomic send, which publishes one batch across several queues.
+     * Each iterator covers the messages for its queue.
+     */
     static List<DedupKeyIterator> of(PublishBatch batch, List<QueueTarget> places) {
         List<DedupKeyIterator> all = new ArrayList<>(places.size());
         int first = 0;

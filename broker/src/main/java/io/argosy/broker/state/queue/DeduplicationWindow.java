@@ -3,13 +3,13 @@ package io.argosy.broker.state.queue;
 import java.util.Arrays;
 
 /**
- * The deduplication window: 128-bit hashes of recently published message ids, with each message's queue and offset
- * (D15). It holds the newest whole log entries that are within the time window and total at most {@code idsMax}
- * messages. The contents depend only on the log, so all replicas agree, however they reached their state. Applier
- * thread only.
+ * Remembers recently published message ids, to detect duplicates (D15). Each id is kept as a 128-bit hash with the
+ * message's queue and offset. Ids are evicted one log entry at a time, when the entry is too old or more than
+ * {@code idsMax} messages are remembered. The contents depend only on the log, so they are the same on all replicas.
+ * Applier thread only.
  *
- * <p>Records are stored in chunks in log order, so memory use follows the traffic. An open-addressing hash table maps a
- * hash to its record number. Each id takes 36 to 52 bytes.
+ * <p>The ids are stored as numbered records in fixed-size arrays (chunks) in log order, so memory use follows the
+ * traffic. An open-addressing hash table maps an id's hash to its record number. Each id takes 36 to 52 bytes.
  */
 final class DeduplicationWindow {
 
@@ -18,8 +18,8 @@ final class DeduplicationWindow {
     private static final int TABLE_MIN = 1 << 8;
 
     /**
-     * Record numbers wrap around at this mask. The hash table stores a number plus one, which must never become 0,
-     * because 0 marks a free slot.
+     * The mask at which the sequence numbers of the stored message ids wrap around. A hash table slot stores such a
+     * number plus one, and the mask keeps that sum from overflowing to 0, which marks a free slot.
      */
     private static final int NUMBER_MASK = 0x7fff_ffff;
 
@@ -28,7 +28,8 @@ final class DeduplicationWindow {
     private final long windowMillis;
     private final int idsMax;
 
-    // Chunk of record n: chunks[(n >>> CHUNK_BITS) & (chunks.length - 1)].
+    // A ring of fixed-size chunks that store the message id records. Record n is in chunks[(n >>> CHUNK_BITS) &
+    // (chunks.length - 1)].
     private Chunk[] chunks = emptyDirectory(16);
     private int firstRecord;
     private int recordCount;
@@ -52,7 +53,7 @@ final class DeduplicationWindow {
         return new DeduplicationWindow(windowMillis, idsMax);
     }
 
-    /** Evicts the log entries that are outside the time window at the given time. */
+    /** Forgets the message ids of all log entries that are older than the deduplication period at the given time. */
     void expire(long nowMillis) {
         while (entries.size > 0 && entries.firstTimeMillis() + windowMillis <= nowMillis) {
             evictFirstEntry();
@@ -60,8 +61,8 @@ final class DeduplicationWindow {
     }
 
     /**
-     * Returns whether the id is in the window. If so, {@link #foundQueueId} and {@link #foundOffset} return the
-     * original message's location.
+     * Returns whether a message id with this 128-bit hash was published recently. If so, {@link #foundQueueId} and
+     * {@link #foundOffset} return the original message's location.
      */
     boolean find(long high, long low) {
         int mask = table.length - 1;
@@ -87,7 +88,8 @@ final class DeduplicationWindow {
     }
 
     /**
-     * Adds an id that is not in the window yet. It belongs to the log entry that the next {@link #endEntry} completes.
+     * Remembers the hash of a new message id, with the message's queue and offset. Call {@link #endEntry} after adding
+     * all ids of a log entry.
      */
     void add(long high, long low, int queueId, long offset) {
         int record = (firstRecord + recordCount) & NUMBER_MASK;
@@ -109,10 +111,11 @@ final class DeduplicationWindow {
     }
 
     /**
-     * Completes a log entry, and evicts the oldest entries if the window is over its limit.
+     * Records that all message ids of a log entry have been added, and evicts the oldest entries if too many messages
+     * are remembered.
      *
-     * @param messageCount the number of messages in the entry, including duplicates, so that eviction does not depend
-     *     on the window's earlier contents
+     * @param messageCount the number of messages in the entry. Duplicates are included, so that eviction does not
+     *     depend on which ids were remembered earlier
      * @param added the number of ids added since the previous entry
      */
     void endEntry(long timeMillis, int messageCount, int added) {
@@ -127,7 +130,10 @@ final class DeduplicationWindow {
         return recordCount;
     }
 
-    /** Returns the number of log entries evicted since startup. Entries are evicted in log order. */
+    /**
+     * Returns the number of log entries whose message ids have been evicted since startup. Entries are evicted in log
+     * order.
+     */
     long evictedEntries() {
         return evictedEntries;
     }
@@ -156,7 +162,7 @@ final class DeduplicationWindow {
         }
     }
 
-    // ---- records ----
+    // The following methods manage the chunks that store the message id records.
 
     private Chunk chunkOf(int record) {
         return chunks[directorySlot(record)];
@@ -203,7 +209,7 @@ final class DeduplicationWindow {
         }
     }
 
-    // ---- table: linear probing, at most half full ----
+    // The following methods manage the hash table, which uses linear probing and is at most half full.
 
     private void occupy(int record, long low) {
         int mask = table.length - 1;
@@ -214,7 +220,10 @@ final class DeduplicationWindow {
         table[slot] = record + 1;
     }
 
-    /** Frees the record's hash table slot, and shifts back later records that had probed past it. */
+    /**
+     * Removes a message id record from the linear-probing hash table. Later records are shifted back into the freed
+     * slot, so that lookups still find them.
+     */
     private void release(int record, long low) {
         int mask = table.length - 1;
         int gap = (int) low & mask;
@@ -240,7 +249,10 @@ final class DeduplicationWindow {
         }
     }
 
-    /** A growable ring buffer with the time, message count and record count of each log entry in the window. */
+    /**
+     * A growable ring buffer with the timestamp, message count and number of remembered ids of each log entry. It lets
+     * the ids be evicted one whole entry at a time.
+     */
     private static final class EntryMarks {
 
         private static final int LENGTH_MIN = 16;

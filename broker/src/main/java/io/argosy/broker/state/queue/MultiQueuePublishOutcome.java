@@ -2,5 +2,8 @@ package io.argosy.broker.state.queue;
 
 import java.util.List;
 
-/** The result of a PUBLISH_MULTI entry: one outcome per batch, in the order of the entry. */
+/**
+ * The result of applying a log entry that publishes batches to several queues: one outcome per batch, in the order of
+ * the entry.
+ */
 public record MultiQueuePublishOutcome(List<PublishOutcome> batches) {}

@@ -15,17 +15,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Updates and persists {@link ProducerSequenceTable}, the deduplication state of compact batches. The store is read only at
- * startup. Applier thread only.
+ * Updates and persists {@link ProducerSequenceTable}, which remembers each producer's latest batch per queue for
+ * deduplication. The store is read only at startup. Applier thread only.
  *
- * <p>The rows are in {@link Family#PRODUCERS}, big endian. A batch with its own log entry has a <i>single row</i>. The
- * key is producer (8), topic id (4), queue id (4). The value is version 1 (1), time (8), sequence (8), base offset or
- * first ticket (8; -1 if its message groups were misplaced), log index of the entry (8). From feature level 10 on,
- * version 2 appends the newest id counter of a batch (4).
+ * <p>The rows are in {@link Family#PRODUCERS}, big endian, with sizes in bytes. A batch with its own log entry has a
+ * <i>single row</i>. The key is producer (8), topic id (4), queue id (4). The value is version 1 (1), time (8),
+ * sequence (8), base offset (8), log index of the entry (8). In place of the base offset, a batch of delayed or
+ * transactional messages has its first message's ID, and a batch rejected for being in the wrong queue has -1. From
+ * feature level 10 on, version 2 appends the newest message id counter (4).
  *
- * <p>The batches of a multi-queue entry share an <i>entry row</i>. The key is 17 bytes 0xff, log index (8). The value
- * is version 1 (1), time (8), topic id (4), and per batch producer (8), queue id (4), sequence (8), base offset (8),
- * newest id counter (4). An entry row is deleted when all of its batches are superseded or evicted.
+ * <p>The batches of a multi-queue log entry share an <i>entry row</i>. The key is 17 bytes 0xff, log index (8). The
+ * value is version 1 (1), time (8), topic id (4), and per batch producer (8), queue id (4), sequence (8), base offset
+ * (8), newest message id counter (4). An entry row is deleted when all of its batches are superseded or evicted.
  */
 final class ProducerSequenceStore {
 
@@ -49,18 +50,24 @@ final class ProducerSequenceStore {
     private final int entryRowsMax;
 
     /**
-     * Reference counts of the stored rows that each cover all batches of one multi-queue log entry, by log index. A
-     * batch counts while it is its producer's newest for its queue.
+     * For each multi-queue log entry, by log index, how many of its batches are still their producer's latest for their
+     * queue. These batches share one stored row, which is deleted when the count reaches 0.
      */
     private final Map<Long, int[]> references = new HashMap<>();
 
-    /** The writes of the current apply batch, in order. */
+    /** The store writes that have accumulated while the current batch of log entries is applied, in order. */
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.PRODUCERS);
 
-    /** The row that is being built for the batches of the current multi-queue log entry. */
+    /**
+     * The stored row that is being built for the multi-queue log entry that is being applied. It holds the
+     * deduplication data of all batches in that entry.
+     */
     private ByteBuffer entryRow = ByteBuffer.allocate(1024);
 
-    /** Loads the stored rows into the empty table in log order, which is also the eviction order. */
+    /**
+     * Loads the persisted deduplication rows into the given empty table. They are loaded in log order, so that they are
+     * later evicted in the same order as on other replicas.
+     */
     ProducerSequenceStore(StateStore store, ProducerSequenceTable sequences, int entryRowsMax) {
         this.sequences = sequences;
         this.entryRowsMax = entryRowsMax;
@@ -127,9 +134,11 @@ final class ProducerSequenceStore {
     }
 
     /**
-     * Remembers a batch that has a log entry of its own.
+     * Records a batch as its producer's latest for its queue, for deduplication. This variant is for a batch that has a
+     * log entry to itself.
      *
-     * @param idCounter may be {@link ProducerSequenceTable#ID_UNKNOWN}
+     * @param idCounter the newest counter in the producer's message ids; may be
+     *     {@link ProducerSequenceTable#ID_UNKNOWN}
      */
     void remember(long logIndex, CompactBatch batch, long idCounter, long base, long timeMillis) {
         put(batch, idCounter, base, timeMillis, ProducerSequenceTable.NO_ENTRY_ROW);
@@ -147,7 +156,10 @@ final class ProducerSequenceStore {
         evictOld(timeMillis);
     }
 
-    /** Remembers a batch of a multi-queue entry. Call {@link #endEntry} after the last batch. */
+    /**
+     * Records one batch of a multi-queue log entry as its producer's latest for its queue, for deduplication. Call
+     * {@link #endEntry} after the entry's last batch.
+     */
     void rememberPart(long logIndex, CompactBatch batch, int idCounter, long base, long timeMillis) {
         put(batch, idCounter, base, timeMillis, logIndex);
         if (entryRow.remaining() < ENTRY_HEAD_BYTES + ENTRY_BATCH_BYTES) {
@@ -176,10 +188,11 @@ final class ProducerSequenceStore {
     }
 
     /**
-     * Records a batch as its producer's newest for its queue.
+     * Records a batch in memory as its producer's latest for its queue, and releases the stored row of the batch that
+     * it replaces.
      *
-     * @param entry the log index of the multi-queue entry whose shared row stores the batch, or
-     *     {@link ProducerSequenceTable#NO_ENTRY_ROW}
+     * @param entry the log index of the multi-queue entry that contains the batch, or
+     *     {@link ProducerSequenceTable#NO_ENTRY_ROW} if the batch has a log entry to itself
      */
     private void put(
             long producer,
@@ -195,8 +208,8 @@ final class ProducerSequenceStore {
             references.computeIfAbsent(entry, first -> new int[1])[0]++;
         }
         int old = sequences.find(producer, topicId, queueId);
-        // If both the old and the new batch have rows of their own, they have the same key, so the old row needs no
-        // deletion.
+        // Release the stored row of the producer's previous batch. That is unnecessary if both batches have their own
+        // row, because the new row then overwrites the old one under the same key.
         if (old >= 0 && !(isSingle && sequences.entryRow(old) == ProducerSequenceTable.NO_ENTRY_ROW)) {
             release(old);
         }
@@ -204,8 +217,9 @@ final class ProducerSequenceStore {
     }
 
     /**
-     * Evicts the oldest batches while they are expired or a limit is exceeded. Batches that share a stored row are
-     * evicted together, because a restart would otherwise load all of them again.
+     * Forgets the oldest producer batches until none is expired and the size limits are met. The batches of one
+     * multi-queue log entry are forgotten together, because they share a stored row and a restart would load all of
+     * them again.
      */
     void evictOld(long nowMillis) {
         while (references.size() > entryRowsMax || sequences.nextToEvict(nowMillis) >= 0) {
@@ -219,8 +233,9 @@ final class ProducerSequenceStore {
     }
 
     /**
-     * Evicts one batch. If batches share a stored row, the caller must evict all of them or none. Such batches always
-     * belong to one topic and have an id counter.
+     * Forgets one producer batch. The batches of a multi-queue log entry share a stored row, so the caller must evict
+     * all of them or none. Evicting by topic or by missing id counter is safe, because such batches have the same topic
+     * and all have an id counter.
      */
     void evict(int row) {
         release(row);

@@ -4,8 +4,9 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * The latest stored compact batch of each producer and queue, for deduplication. The contents depend only on the log: a
- * row is evicted when it is older than the window, or, oldest first, when there are too many. Applier thread only.
+ * Remembers the sequence number and offset of each producer's latest batch in each queue, for deduplication. A row is
+ * evicted when it exceeds a maximum age, or, oldest first, when there are too many rows. The contents depend only on
+ * the log. Applier thread only.
  *
  * <p>Rows are stored in parallel arrays that grow on demand. An open-addressing hash table maps keys to row numbers,
  * and a doubly linked list keeps the rows in write order.
@@ -15,8 +16,9 @@ final class ProducerSequenceTable {
     static final long ID_UNKNOWN = Long.MIN_VALUE;
 
     /**
-     * Marks a batch that is stored in a row of its own, and not in the shared row of a multi-queue log entry. See
-     * {@link ProducerSequenceStore}.
+     * The value used instead of a log index for a batch that is not part of a multi-queue log entry.
+     * {@link ProducerSequenceStore} persists such a batch in its own row, whereas the batches of a multi-queue entry
+     * share one.
      */
     static final long NO_ENTRY_ROW = 0;
 
@@ -91,7 +93,10 @@ final class ProducerSequenceTable {
         return sequences[row];
     }
 
-    /** Returns the newest message id counter of the producer's batches for the queue, or {@link #ID_UNKNOWN}. */
+    /**
+     * Returns the newest counter seen in the message ids of this row's producer and queue, or {@link #ID_UNKNOWN}. A
+     * batch with a newer counter is never a duplicate.
+     */
     long idCounter(int row) {
         return idCounters[row];
     }
@@ -113,7 +118,9 @@ final class ProducerSequenceTable {
         return oldest;
     }
 
-    /** Writes a row, which becomes the newest one, and returns it. */
+    /**
+     * Inserts or updates the row for a producer and queue, makes it the last to be evicted, and returns its row number.
+     */
     int put(long producer, int topicId, int queueId, long sequence, long idCounter, long baseOffset, long timeMillis) {
         int row = find(producer, topicId, queueId);
         if (row == NONE) {
@@ -205,7 +212,7 @@ final class ProducerSequenceTable {
 
     private int slotOf(long producer, int topicId, int queueId) {
         // Producer ids are random and so already well distributed. The multiplication spreads the queues of one
-        // producer.
+        // producer over different hash table slots.
         long hash = (producer ^ ((long) topicId << 32 | (queueId & 0xffff_ffffL))) * 0x9e3779b97f4a7c15L;
         return (int) (hash >>> 32) & (table.length - 1);
     }
@@ -232,7 +239,8 @@ final class ProducerSequenceTable {
         }
         for (int slot = (gap + 1) & mask; table[slot] != 0; slot = (slot + 1) & mask) {
             int wanted = slotOf(table[slot] - 1);
-            // A row may move into the gap if the gap is cyclically between its home slot and its current slot.
+            // Move this row into the freed slot only if lookups still find it there: the freed slot must lie,
+            // cyclically, between the slot that the row hashes to and its current slot.
             if (((slot - wanted) & mask) >= ((slot - gap) & mask)) {
                 table[gap] = table[slot];
                 gap = slot;

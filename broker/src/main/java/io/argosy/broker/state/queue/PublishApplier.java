@@ -25,29 +25,34 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Applies PUBLISH and HOLD entries: deduplicates messages by id, and assigns each new message the next offset of its
- * queue, or a ticket if it is pending.
+ * Applies log entries that publish individually encoded messages (PUBLISH and HOLD). It drops messages whose id was
+ * published recently, and gives each new message the next offset of its queue. A delayed or transactional message gets
+ * only an ID at first.
  *
- * <p>The ids in the deduplication window are also persisted, so that a restart need not reread a minute of the log,
- * which may be gigabytes in size or corrupt. {@link Family#RECENT_IDS} has one key per apply batch: the log index of
- * its first PUBLISH entry (8, big endian). The value is version 1 (1) and then a block for each entry with a client
- * hash: time (8), queue (4), offset of the first new message (8), messages (2), new messages (2), and the hash of each
- * new message (16). An entry whose tickets have gaps has one block per contiguous range.
+ * <p>The recent message ids are also persisted, so that a restart need not reread the last minute of the log, which may
+ * be gigabytes in size or corrupt. {@link Family#RECENT_IDS} has one key per batch of applied entries: the log index of
+ * the batch's first PUBLISH entry (8 bytes, big endian). The value is version 1 (1) and then a block for each
+ * deduplicated entry: time (8), queue (4), offset of the first new message (8), messages (2), new messages (2), and the
+ * hash of each new message (16). If duplicates leave gaps in the IDs of an entry's delayed or transactional messages,
+ * each contiguous range has its own block.
  *
- * <p>The oldest keys are deleted first. {@link Family#META} stores the first live key under {@code recent-ids-floor},
- * so that loading never scans over tombstones.
+ * <p>The oldest keys are deleted first. {@link Family#META} stores the first remaining key under
+ * {@code recent-ids-floor}, so that loading never scans over tombstones.
  */
 public final class PublishApplier implements CommandApplier {
 
     /** The deduplication window: how long a message id is remembered, measured by the timestamps of log entries. */
     public static final long WINDOW_MILLIS = 60_000;
 
-    /** The maximum number of messages in the deduplication window. */
+    /** The maximum number of recent message ids that are remembered to detect duplicates. */
     static final int IDS_MAX = 4_000_000;
 
     private static final byte[] FLOOR_KEY = "recent-ids-floor".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
-    /** Stored instead of a queue id for delayed and half messages, which are not in a queue yet. */
+    /**
+     * The value that the deduplication state stores in place of a queue id for delayed and transactional messages,
+     * which are not in a queue yet.
+     */
     private static final int WAITING = -1;
 
     private static final long MARK_MILLIS = 1000;
@@ -60,13 +65,14 @@ public final class PublishApplier implements CommandApplier {
     private final FeatureLevel features;
     private DeduplicationWindow recent;
 
-    // The message id hashes that the current batch of entries adds to the store. The class comment specifies their
-    // layout.
+    // The hashes of new message ids from the log entries that are being applied, to be persisted as one row for
+    // deduplication. The class comment specifies the layout.
     private ByteBuffer ids = ByteBuffer.allocate(4096);
     private long runKey;
 
-    // The number of log entries added to the deduplication window since startup. About once a second, {@code marks}
-    // records which store keys hold these entries, so that the keys can be deleted after eviction.
+    // The number of log entries whose message ids have been remembered for deduplication since startup. About once a
+    // second, this count is saved in marks with the current store key. That shows which keys can be deleted once their
+    // entries have been evicted.
     private long entriesSeen;
     private final ArrayDeque<KeyRangeMark> marks = new ArrayDeque<>();
 
@@ -195,8 +201,8 @@ public final class PublishApplier implements CommandApplier {
     }
 
     /**
-     * Deduplicates and stores delayed or half messages. They have no offsets yet, so the outcome contains their IDs
-     * (tickets) instead.
+     * Deduplicates and stores delayed or transactional messages. They have no queue offsets yet, so the result contains
+     * their IDs instead.
      */
     private PublishOutcome hold(StorePendingMessages hold, long logIndex, long entryTimeMillis) {
         PublishBatch batch = hold.messages();
@@ -215,7 +221,10 @@ public final class PublishApplier implements CommandApplier {
         return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
     }
 
-    /** Deduplicates a batch, fills {@link #duplicate} and {@link #offsets}, and returns the number of duplicates. */
+    /**
+     * Checks each message of a batch against the recently published ids, and returns the number of duplicates. For each
+     * message, {@link #duplicate} is set to whether it is one, and {@link #offsets} to its new or original offset.
+     */
     private int findDuplicates(long logIndex, PublishBatch batch, int queueId, long base, long timeMillis) {
         if (batch.clientHashHigh() == 0 && batch.clientHashLow() == 0) {
             return 0;
@@ -230,8 +239,8 @@ public final class PublishApplier implements CommandApplier {
             offsets = new long[count];
         }
         recent.expire(timeMillis);
-        // Queue offsets skip duplicates without leaving gaps. The IDs (tickets) of pending messages can have gaps,
-        // because each encodes the message's position in the log entry.
+        // A dropped duplicate leaves no gap in queue offsets. It does leave a gap in the IDs of delayed and
+        // transactional messages, because each ID encodes the message's position in the log entry.
         boolean byPlace = queueId == WAITING && features.isOn(Feature.WAITING_IN_LOG);
         int duplicates = 0;
         int first = 0;
@@ -241,8 +250,9 @@ public final class PublishApplier implements CommandApplier {
             hashes.next();
             duplicate[i] = recent.find(hashes.high(), hashes.low());
             if (duplicate[i]) {
-                // Report 0 if only one of the two copies is a delayed or half message. Such a message has an ID
-                // (ticket) instead of an offset, and mixing up the two could identify another message.
+                // A duplicate reports the original's offset, or the original's ID if it is delayed or transactional. If
+                // only one of the two is delayed or transactional, report 0: an ID taken for an offset, or the reverse,
+                // could identify another message.
                 offsets[i] = (recent.foundQueueId() == WAITING) == (queueId == WAITING) ? recent.foundOffset() : 0;
                 duplicates++;
             } else {
@@ -265,7 +275,10 @@ public final class PublishApplier implements CommandApplier {
     /** The queue and offset of a message within its topic. */
     public record MessageLocation(int queueId, long offset) {}
 
-    /** Returns the locations of those messages of an atomic send that were already stored. */
+    /**
+     * Detects a retried atomic send (one batch for several queues). Returns the queue and offset of each of its
+     * messages that was already stored recently.
+     */
     public List<MessageLocation> findStored(PublishBatch batch, List<QueueTarget> places, long entryTimeMillis) {
         recent.expire(entryTimeMillis);
         List<MessageLocation> found = new ArrayList<>();
@@ -281,8 +294,8 @@ public final class PublishApplier implements CommandApplier {
     }
 
     /**
-     * Stores the messages of an atomic send. All target queues must exist, and {@link #findStored} must have found no
-     * duplicates.
+     * Stores the messages of an atomic send (one batch for several queues), and returns their queues and offsets. All
+     * target queues must exist, and {@link #findStored} must have found no duplicates.
      */
     public List<MessageLocation> storeAtomic(
             PublishBatch batch, List<QueueTarget> places, long logIndex, long entryTimeMillis) {
@@ -315,8 +328,8 @@ public final class PublishApplier implements CommandApplier {
     }
 
     /**
-     * Starts the stored block of message id hashes for one log entry, and returns its position. {@link #endBlock} fills
-     * in the block's message counts.
+     * Writes the header that precedes one log entry's message id hashes in the persisted deduplication row, and returns
+     * the header's position. {@link #endBlock} later fills in the header's message counts.
      */
     private int beginBlock(long logIndex, int count, int queueId, long base, long timeMillis) {
         int needed = 1 + BLOCK_HEADER_BYTES + 16 * count;

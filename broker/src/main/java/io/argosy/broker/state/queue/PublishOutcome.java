@@ -1,6 +1,9 @@
 package io.argosy.broker.state.queue;
 
-/** The result of applying a publish command, with the offset of each message by its ordinal in the entry. */
+/**
+ * The result of applying a publish command. If messages were stored, it gives the queue offset of each by its position
+ * in the log entry.
+ */
 public sealed interface PublishOutcome {
 
     /** Returns the queue offset of a message, whether this entry or an earlier one stored it. */
@@ -8,7 +11,7 @@ public sealed interface PublishOutcome {
         throw new IllegalStateException("nothing was stored");
     }
 
-    /** All messages were new. */
+    /** All messages were stored at consecutive offsets, starting at {@code baseOffset}. */
     record Stored(long baseOffset) implements PublishOutcome {
         @Override
         public long offset(int ordinal) {
@@ -16,7 +19,10 @@ public sealed interface PublishOutcome {
         }
     }
 
-    /** Some messages were duplicates, whose originals may be in other queues of the topic. */
+    /**
+     * Some messages were dropped as duplicates. Each of them reports the offset of its original, which may be in
+     * another queue of the topic.
+     */
     final class SomeDuplicates implements PublishOutcome {
 
         private final long[] offsets;
@@ -32,8 +38,8 @@ public sealed interface PublishOutcome {
     }
 
     /**
-     * The compact batch is older than one that its producer already stored, so the producer no longer awaits a
-     * response.
+     * Nothing is stored: the batch is a late retry, and its producer has already stored a newer batch in this queue.
+     * The producer no longer awaits a response.
      */
     record Superseded() implements PublishOutcome {
         @Override
@@ -42,7 +48,10 @@ public sealed interface PublishOutcome {
         }
     }
 
-    /** Nothing is stored: a compact batch has message groups that do not belong to its queue. */
+    /**
+     * Nothing is stored: the batch contains FIFO messages whose message group (ordering key) does not hash to the
+     * batch's queue.
+     */
     record WrongQueue() implements PublishOutcome {}
 
     /** Nothing is stored: the topic was deleted before this entry, or has no such queue. */

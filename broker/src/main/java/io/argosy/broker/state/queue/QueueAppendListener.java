@@ -1,12 +1,16 @@
 package io.argosy.broker.state.queue;
 
 /**
- * A listener for new messages in a queue. It is called once per queue and apply batch, after the messages become
- * readable. It runs on the applier thread and must not block.
+ * A listener for new messages in a queue. It is called once per queue for each batch of applied log entries, after the
+ * messages become readable. It runs on the applier thread and must not block.
  */
 @FunctionalInterface
 public interface QueueAppendListener {
 
-    /** @param maxOffset the offset after the last message of the queue */
+    /**
+     * Reports that a queue has new readable messages.
+     *
+     * @param maxOffset the offset after the last message of the queue
+     */
     void advanced(int topicId, int queueId, long maxOffset);
 }

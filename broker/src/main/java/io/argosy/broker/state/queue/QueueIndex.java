@@ -25,15 +25,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. The index consists of {@link ConsecutiveMessageRange}s: ranges of
- * consecutive messages in one log entry. Each run is one {@link QueueIndexRow}, except that a
- * {@link QueueIndexWriteBuffer} collects several runs of multi-queue entries into one row. An unused queue costs
- * nothing, and a used one caches three numbers, loaded lazily after a restart. The applier thread writes; any thread
- * may read.
+ * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. The index consists of
+ * {@link ConsecutiveMessageRange}s: ranges of consecutive messages in one log entry. Each range is one
+ * {@link QueueIndexRow}, except that a {@link QueueIndexWriteBuffer} collects several ranges from multi-queue log
+ * entries into one row. An unused queue costs nothing, and a used one caches three numbers, loaded lazily after a
+ * restart. The applier thread writes; any thread may read.
  *
- * <p>A trim only updates one log position for all queues ({@link Family#META} under {@code trim}: log index (8), time
- * (8)). A queue's minimum offset is derived from that position on demand. The keys of trimmed messages are deleted
- * incrementally afterwards. Each queue's last key is kept, because it determines the queue's next offset.
+ * <p>Deleting old messages (a trim) only updates one log position for all queues. That position is stored in
+ * {@link Family#META} under {@code trim}: log index (8 bytes), time (8 bytes). A queue's minimum offset is derived from
+ * it on demand. The keys of trimmed messages are deleted incrementally afterwards. Each queue's last key is kept,
+ * because it determines the queue's next offset.
  */
 public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
@@ -50,14 +51,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private volatile QueueIndexWriteBuffer buffer;
     private final LongAdder appended = new LongAdder();
 
-    // Applier thread only.
+    // Only the applier thread uses the following fields.
     private final StoreWriteBuffer pending = new StoreWriteBuffer(Family.QUEUE_INDEX);
     private boolean trimChanged;
     private LongBinaryOperator trimmable = (trimmedIndex, wantedIndex) -> wantedIndex;
 
     /**
-     * The latest trim that the applier has processed. Readers see it only after all messages that it covers have become
-     * visible.
+     * The latest trim (deletion of old messages) that the applier thread has processed. Readers see a trim only after
+     * all messages that it covers have become visible, so this field may be ahead of {@link #trim}.
      */
     private TrimPoint sequencedTrim;
 
@@ -66,8 +67,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final QueueIndexCleaner sweep = new QueueIndexCleaner(this::isTrimmed);
 
     /**
-     * The extent of a trim: messages up to the log index are deleted, as are messages that exceeded their topic's
-     * retention at the given time.
+     * The boundary of a trim (a deletion of old messages). Messages up to the log index are deleted, as are messages
+     * that exceeded their topic's retention at the given time.
      */
     private record TrimPoint(long logIndex, long timeMillis, long generation) {}
 
@@ -106,15 +107,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Sets the function that limits trims. Call it before the first entry is applied.
+     * Sets the function that keeps retention from deleting log entries that are still needed. Call this before the
+     * first entry is applied.
      *
-     * @param limit maps the previous trim index and the requested one to the highest index that may be trimmed
+     * @param limit given the index up to which the log is already deleted and the requested index, returns the highest
+     *     index that may be deleted
      */
     public void limitTrims(LongBinaryOperator limit) {
         trimmable = limit;
     }
 
-    // ---- any thread ----
+    // The following methods may be called on any thread.
 
     /** Returns the number of messages appended since this process started. */
     public long appended() {
@@ -133,14 +136,17 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         long max = maxOffset(topicId, queueId);
         long found = firstLive(topicId, queueId, Math.min(slots.floor.get(queueId), max), max, point);
-        // Two readers may race, each having seen a different trim. Both results are lower bounds of the true minimum
-        // offset, so keep the higher one.
+        // Two threads may cache the queue's minimum offset concurrently, before and after retention has deleted more
+        // messages. Both results are lower bounds of the true minimum, so keep the higher one.
         slots.floor.accumulateAndGet(queueId, found, Math::max);
         slots.floorGeneration.accumulateAndGet(queueId, point.generation, Math::max);
         return slots.floor.get(queueId);
     }
 
-    /** Returns the value that {@link #minOffset} would have after a trim with the given log index and entry time. */
+    /**
+     * Returns the minimum offset that the queue would have if retention deleted the log up to the given index, and all
+     * messages that are expired at the given time.
+     */
     public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
         TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), Math.max(trim.timeMillis, timeMillis), 0);
         return firstLive(topicId, queueId, minOffset(topicId, queueId), maxOffset(topicId, queueId), then);
@@ -157,7 +163,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return known;
         }
         long stored = storedEnd(topicId, queueId);
-        // If the applier has set the offset meanwhile, its value is newer and is kept.
+        // Cache the end offset that was read from the store, unless the applier thread has set a newer one in the
+        // meantime.
         slots.visible.compareAndSet(queueId, UNKNOWN, stored);
         return slots.visible.get(queueId);
     }
@@ -192,7 +199,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             }
             return true;
         };
-        // Rows may be missing if they were trimmed or deleted concurrently.
+        // Index rows may be missing, because retention or a topic deletion can remove them concurrently.
         Optional<QueueIndexRow> first = lastRowBelow(topicId, queueId, from + 1);
         if (first.isEmpty() || collect.test(first.get())) {
             scanRows(topicId, queueId, from + 1, to, collect);
@@ -222,7 +229,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return newest < minOffset(topicId, queueId) ? OptionalLong.empty() : millisAt(topicId, queueId, newest);
     }
 
-    /** Returns the queue offset of a message in a log entry; empty if it was not enqueued or has been deleted. */
+    /**
+     * Returns the queue offset of the message at the given position in a log entry; empty if the message was never
+     * appended to this queue or has been deleted.
+     */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
         long end = maxOffset(topicId, queueId);
         long from = search(topicId, queueId, minOffset(topicId, queueId), end, run -> run.logIndex() >= logIndex);
@@ -272,7 +282,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return trim.logIndex;
     }
 
-    /** Returns a counter that changes whenever messages may have been trimmed; 0 if there has been no trim. */
+    /** Returns a counter that changes whenever retention may have deleted messages; 0 if retention has never run. */
     public long trims() {
         return trim.generation;
     }
@@ -316,7 +326,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Visits the rows that start in [from, to), until the visitor returns false. */
     private void scanRows(int topicId, int queueId, long from, long to, Predicate<QueueIndexRow> visitor) {
-        // Read the write buffer before the store, so that a row that is concurrently written out is not missed.
+        // Read the queue's in-memory row before scanning the store. In the opposite order, a row that is concurrently
+        // moved from memory to the store could be missed.
         Optional<QueueIndexRow> open =
                 buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
         long storedTo = open.map(QueueIndexRow::baseOffset).orElse(to);
@@ -337,8 +348,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Returns the first offset that survives the trim. Binary search works because log index and time increase with the
-     * offset.
+     * Returns the queue's first offset that is still retained after the given trim (deletion of old messages). Binary
+     * search works because log index and time increase with the offset.
      */
     private long firstLive(int topicId, int queueId, long floor, long max, TrimPoint point) {
         long keptSince = keptSince(topicId, point);
@@ -350,9 +361,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Binary-searches for the first offset in [low, high) whose run satisfies the monotonic predicate, and returns
-     * {@code high} if there is none. Keys of trimmed messages may be deleted concurrently, so a missing run counts as
-     * not satisfying it.
+     * Binary-searches for the first offset in [low, high) whose message range satisfies the monotonic predicate, and
+     * returns {@code high} if there is none. Offsets whose index rows retention has concurrently deleted are skipped.
      */
     private long search(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
         long from = low;
@@ -375,7 +385,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 .orElse(high);
     }
 
-    /** Returns the store time before which the topic's messages have exceeded its retention. */
+    /**
+     * Returns the oldest store time that is within the topic's retention, as of the given trim (deletion of old
+     * messages).
+     */
     private long keptSince(int topicId, TrimPoint point) {
         return topics.stored(topicId)
                 .map(topic ->
@@ -392,7 +405,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return run.logIndex() > point.logIndex && run.timestampMillis() >= keptSince;
     }
 
-    // ---- applier thread ----
+    // The following methods are called only on the applier thread.
 
     /**
      * Appends messages of one log entry to a queue of an existing topic.
@@ -413,7 +426,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /**
      * Appends messages of one log entry to a queue, and returns the offset of the first.
      *
-     * @param groups the hashes of their message groups
+     * @param groups the hash of each message's FIFO message group (ordering key)
      */
     public long append(
             TopicView topic,
@@ -433,8 +446,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Appends one batch of a multi-queue entry, and returns its first offset. Call {@link #endEntry} after the last
-     * batch.
+     * Appends one batch of a log entry that holds batches for several queues, and returns the batch's first offset.
+     * Call {@link #endEntry} after the entry's last batch.
      */
     long appendPart(
             TopicView topic,
@@ -498,7 +511,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         TrimLog command = TrimLog.decode(payload);
-        // A trim never extends past its own log entry, so it cannot delete later messages.
+        // Cap the deletion at the index of the TRIM_LOG command itself, so that it cannot delete messages that are
+        // stored after it.
         long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, Math.min(command.upToIndex(), entry.index()));
         sequencedTrim =
                 new TrimPoint(Math.max(sequencedTrim.logIndex, upTo), entryTimeMillis, sequencedTrim.generation + 1);
@@ -546,9 +560,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         touchedCount = 0;
         if (trimChanged) {
-            // Make the trim visible only after the new end offsets. Otherwise a reader could compute a minimum offset
-            // that ignores new messages that the trim also covers. Replicas would then disagree, depending on how they
-            // batched the entries.
+            // Publish the new deletion boundary only after the queues' new end offsets. Otherwise a reader could cache
+            // a minimum offset that ignores just-appended messages that are also deleted. Minimum offsets would then
+            // depend on how each replica batched the log entries.
             trimChanged = false;
             trim = sequencedTrim;
             sweep.begin();
@@ -563,17 +577,20 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         touched[touchedCount++] = queueId;
     }
 
-    // ---- cached offsets ----
+    // The following code maintains the in-memory cache of each queue's first and end offsets.
 
     /** The cached offsets of all queues of one topic, indexed by queue id. */
     private static final class TopicOffsets {
 
-        /** The offset after the last message that readers see; {@link #UNKNOWN} until it is first needed. */
+        /**
+         * For each queue, the offset after the last message that readers can see; {@link #UNKNOWN} until it is first
+         * needed.
+         */
         final AtomicLongArray visible;
 
         /**
-         * A lower bound of the lowest readable offset. It is exact if no trim has happened since the one recorded in
-         * {@code floorGeneration}.
+         * For each queue, the cached minimum offset. It is only a lower bound if retention has deleted messages since
+         * it was computed, which {@code floorGeneration} shows.
          */
         final AtomicLongArray floor;
 
@@ -585,10 +602,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
          */
         final long[] next;
 
-        /** Whether the current apply batch appended to the queue. */
+        /** For each queue, whether the batch of log entries that is being applied has appended to it. */
         final boolean[] touched;
 
-        /** @param end the initial end offset of every queue, or {@link #UNKNOWN} */
+        /**
+         * Creates the offset cache for a topic with the given number of queues.
+         *
+         * @param end the initial end offset of every queue, or {@link #UNKNOWN} to load each one from the store on
+         *     first use
+         */
         TopicOffsets(int queueCount, long end) {
             visible = new AtomicLongArray(queueCount);
             floor = new AtomicLongArray(queueCount);
@@ -602,8 +624,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
 
         /**
-         * Returns a copy for more queues. Applier thread only; other threads write only values that can be reloaded
-         * from the store.
+         * Returns a copy of these cached offsets with room for more queues. Applier thread only. Concurrent updates by
+         * other threads may be lost, which is harmless because those values can be reloaded from the store.
          */
         TopicOffsets grown(int queueCount) {
             TopicOffsets more = new TopicOffsets(queueCount, UNKNOWN);
@@ -644,8 +666,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         TopicOffsets known = slots[topic.topicId()];
         if (known == null) {
-            // Skip the store lookup for a new topic. It has no keys, and searching for them would scan all tombstones
-            // of a deleted topic that precedes it in key order.
+            // The queues of a new topic end at offset 0, so skip the store lookup. Searching for their last keys would
+            // scan all tombstones of a deleted topic that precedes the new one in key order.
             known = new TopicOffsets(topic.queueCount(), topics.isNew(topic) ? 0 : UNKNOWN);
             slots[topic.topicId()] = known;
         }
@@ -654,8 +676,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Enlarges a topic's offset cache after queues were added. Readers may keep using the old one, because it only
-     * caches the store.
+     * Enlarges a topic's offset cache after queues were added. Readers may safely keep using the old cache, because it
+     * holds only values that are also in the store.
      */
     private synchronized void topicGrows(TopicView topic) {
         @Nullable TopicOffsets[] slots = byTopicId;

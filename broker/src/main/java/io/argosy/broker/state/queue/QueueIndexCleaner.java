@@ -11,22 +11,25 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Incrementally deletes the queue index keys of trimmed messages, a few with each batch of applied entries. Deleting
- * them all in one step would delay new messages, because one trim may affect 65,536 queues of a topic. The last key of
- * each queue is kept, because it determines the queue's next offset. Applier thread only.
+ * Incrementally deletes the queue index keys of messages that retention has removed, a few with each batch of applied
+ * log entries. Deleting them all in one step would delay new messages, because a topic may have 65,536 queues. The last
+ * key of each queue is kept, because it determines the queue's next offset. Applier thread only.
  */
 final class QueueIndexCleaner {
 
     private static final int VISITS_PER_BATCH = 8;
     private static final int KEYS_PER_VISIT = 128;
     /**
-     * The maximum number of keys to delete individually; more are deleted as a range. Individual tombstones slow down
-     * scans. Range tombstones are costly too, because RocksDB re-sorts all of them on the first read after each new
-     * one.
+     * The maximum number of a queue's keys that are deleted one by one; more are deleted with one RocksDB range
+     * deletion. Many single tombstones slow down scans. Range tombstones are costly too, because RocksDB re-sorts all
+     * of them on the first read after each new one.
      */
     private static final int SINGLE_KEYS_MAX = 16;
 
-    /** The maximum number of live keys that a scan skips to reach the next queue; skipping is cheaper than seeking. */
+    /**
+     * The maximum number of retained keys that a scan steps over to reach the next queue. For so few keys, stepping is
+     * cheaper than a new RocksDB seek.
+     */
     private static final int SKIPPED_KEYS_MAX = 8;
 
     /** The length of the key prefix that holds the topic id and queue id. */
@@ -35,15 +38,18 @@ final class QueueIndexCleaner {
     private static final byte[] FIRST = QueueIndex.key(0, 0, 0);
     private static final byte[] BEHIND_ALL = QueueIndex.key(Integer.MAX_VALUE, 0, 0);
 
-    /** Tests whether all messages of an indexed range have been trimmed. */
+    /** Tests whether retention has deleted all messages of a range in the queue index. */
     interface TrimPredicate {
         boolean test(int topicId, ConsecutiveMessageRange run);
     }
 
     private final TrimPredicate trimmed;
-    /** The key at which the sweep continues; empty while the sweep is idle. */
+    /** The queue index key at which the current cleanup pass continues; empty if no pass is in progress. */
     private Optional<byte[]> position = Optional.empty();
-    /** Whether another pass is needed, because a trim happened during the current pass. */
+    /**
+     * Whether another cleanup pass over all queues is needed, because retention deleted more messages during the
+     * current pass.
+     */
     private boolean again;
 
     QueueIndexCleaner(TrimPredicate trimmed) {
@@ -51,8 +57,8 @@ final class QueueIndexCleaner {
     }
 
     /**
-     * Schedules a pass over all queues after a trim. A pass in progress finishes first, so that the last queues are not
-     * starved.
+     * Schedules a cleanup pass over all queues, after retention has deleted messages. A pass in progress is finished
+     * rather than restarted, so that the queues at the end of the key order are not starved.
      */
     void begin() {
         again = position.isPresent();
@@ -60,9 +66,9 @@ final class QueueIndexCleaner {
     }
 
     /**
-     * Adds a bounded number of key deletions to the batch.
+     * Continues the current cleanup pass, if any, by adding a bounded number of key deletions to the write batch.
      *
-     * @param store the store, which does not contain the batch yet
+     * @param store the store to scan, to which the write batch has not been written yet
      */
     void run(StateStore store, StateStore.Batch batch) {
         for (int looksLeft = VISITS_PER_BATCH; looksLeft > 0 && position.isPresent(); ) {
@@ -76,11 +82,11 @@ final class QueueIndexCleaner {
         }
     }
 
-    /** Visits several consecutive queues in one scan of the store. */
+    /** One scan of the store that collects the obsolete index keys of several consecutive queues. */
     private final class Scan implements BiPredicate<byte[], byte[]> {
 
         private final List<QueueVisit> earlier = new ArrayList<>();
-        /** The number of queue visits that remain after the current one. */
+        /** The number of further queues that this scan may examine after the current one. */
         private int visitsLeft;
 
         private QueueVisit visit = new QueueVisit();
@@ -111,10 +117,16 @@ final class QueueIndexCleaner {
         }
     }
 
-    /** Collects the trimmed keys of one queue: the first queue that has keys at or after the scan position. */
+    /**
+     * Collects the index keys of deleted messages in one queue: the first queue that has keys at or after the scan
+     * position.
+     */
     private final class QueueVisit implements BiPredicate<byte[], byte[]> {
 
-        /** The keys of trimmed messages to delete, excluding the newest key seen. */
+        /**
+         * The index keys to delete. The last key seen is left out, because it may be the queue's last key, which must
+         * be kept.
+         */
         private final List<byte[]> gone = new ArrayList<>();
 
         private byte @Nullable [] newest;

@@ -6,17 +6,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One row of the queue index: consecutive {@link ConsecutiveMessageRange}s of one queue. The key holds the base offset of the first
- * run, and the value holds the encoded runs back to back. Below feature level 14, a row has exactly one run.
+ * One row of the queue index: consecutive {@link ConsecutiveMessageRange}s of one queue. The key holds the first offset
+ * of the first range, and the value holds the encoded ranges back to back. Below feature level 14, a row has exactly
+ * one range.
  */
-@SuppressWarnings("ArrayRecordComponent") // never changed or compared
+@SuppressWarnings("ArrayRecordComponent") // The array is never changed or compared.
 record QueueIndexRow(long baseOffset, byte[] value) {
 
     static QueueIndexRow of(byte[] key, byte[] value) {
         return new QueueIndexRow(ByteBuffer.wrap(key).getLong(2 * Integer.BYTES), value);
     }
 
-    /** Returns the row's message runs in ascending order; never empty. */
+    /** Returns the row's message ranges in offset order; never empty. */
     List<ConsecutiveMessageRange> runs() {
         List<ConsecutiveMessageRange> runs = new ArrayList<>();
         long offset = baseOffset;
@@ -33,7 +34,10 @@ record QueueIndexRow(long baseOffset, byte[] value) {
         return runs;
     }
 
-    /** Returns the last run that starts below the offset, which must be above the row's base offset. */
+    /**
+     * Returns the row's last message range that starts below the given offset. That offset must be greater than the
+     * row's first offset.
+     */
     ConsecutiveMessageRange lastBelow(long offset) {
         List<ConsecutiveMessageRange> runs = runs();
         int last = runs.size() - 1;

@@ -16,30 +16,37 @@ import java.util.function.IntPredicate;
 
 /**
  * A write-behind buffer for the queue index, which saves most store writes when many queues receive small batches. The
- * newest row of a queue stays <i>open</i> in memory and collects runs. It is written to the store when it is full,
- * when the queue receives an unbuffered run, or when the buffer is full.
+ * newest index row of a queue stays in memory (is <i>open</i>) and collects message ranges. It is written to the store
+ * when it is full, when the queue gets a range that bypasses the buffer, or when the whole buffer is full.
  *
- * <p>A journal in the store makes open rows as durable as the rest of the state. It has one row per multi-queue entry,
- * and one per open row that another entry closes. An entry's journal rows are deleted after all index rows that the
- * entry opened are written. The buffer depends only on the log, so it is the same on all replicas and after a restart.
+ * <p>A journal in the store lets a restart rebuild the open rows. The journal has one row per multi-queue log entry,
+ * and one for each open row that another kind of entry closes. An entry's journal rows are deleted once all index rows
+ * that the entry opened are written. The buffer's contents depend only on the log, so they are the same on all replicas
+ * and after a restart.
  *
- * <p>{@link Family#QUEUE_INDEX}, big endian: -1 (4), log index (8), topic id (4), queue id of the first record (4) to
- * records. A record is a queue id (4) and a type (1). {@link #OPEN} is followed by the base offset (8) and an encoded
- * {@link ConsecutiveMessageRange}, {@link #APPEND} by an encoded run, and {@link #CLOSE} by nothing.
+ * <p>The journal is in {@link Family#QUEUE_INDEX}, big endian, with sizes in bytes. A key is -1 (4), log index (8),
+ * topic id (4) and the queue id of the first record (4). The value is a list of records, each starting with a queue id
+ * (4) and a type (1). {@link #OPEN} is followed by the base offset (8) and an encoded {@link ConsecutiveMessageRange},
+ * {@link #APPEND} by an encoded range, and {@link #CLOSE} by nothing.
  *
  * <p>Any thread may call {@link #openRow}; everything else runs on the applier thread.
  */
 final class QueueIndexWriteBuffer {
 
     /**
-     * The size limits of the write-behind buffer.
+     * The size limits of the write-behind buffer for the queue index.
      *
-     * @param rowBytes the size at which an open row is written to the store
-     * @param journalBytes the maximum journal size, which bounds memory use and the work of a restart
-     * @param openRows the maximum number of open rows, which bounds memory use when very many queues receive messages
+     * @param rowBytes the size at which a buffered index row is written to the store
+     * @param journalBytes the maximum size of the journal from which a restart rebuilds the buffer; it bounds memory
+     *     use and restart time
+     * @param openRows the maximum number of buffered rows, which bounds memory use when very many queues receive
+     *     messages
      */
     record Limits(int rowBytes, long journalBytes, int openRows) {
-        /** The default limits: 23 index records ({@link ConsecutiveMessageRange}s) per row, and about 600,000 in total. */
+        /**
+         * The default limits, which allow 23 index records ({@link ConsecutiveMessageRange}s) per row, and about
+         * 600,000 records in the whole buffer.
+         */
         static final Limits DEFAULT = new Limits(512, 16 << 20, 1 << 17);
     }
 
@@ -62,13 +69,14 @@ final class QueueIndexWriteBuffer {
         final int topicId;
         final int queueId;
 
-        // The row including the latest applied entry, which readers may not see yet. The length is 0 if no row is
-        // buffered.
+        // The buffered index row as the applier thread sees it, including changes that readers cannot see yet. The
+        // length is 0 if no row is buffered.
         long baseOffset;
         byte[] bytes = NONE;
         int length;
 
-        // The row as readers see it, guarded by this. It changes only after the queue's earlier rows are in the store.
+        // The buffered index row as readers see it, guarded by this. It is updated only after the queue's earlier rows
+        // are in the store.
         private long visibleBaseOffset;
         private byte[] visibleBytes = NONE;
         private int visibleLength;
@@ -90,7 +98,7 @@ final class QueueIndexWriteBuffer {
             length += run.length;
         }
 
-        /** Drops the array instead of reusing it, because readers may still reference it. */
+        /** Empties the buffered row. Its array is dropped instead of reused, because readers may still reference it. */
         void clear() {
             bytes = NONE;
             length = 0;
@@ -115,7 +123,7 @@ final class QueueIndexWriteBuffer {
 
     private record OpenedRow(OpenRow queue, long baseOffset) {}
 
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // The array is never compared.
     private record JournalRow(byte[] key, int sizeBytes, List<OpenedRow> opened) {
         long logIndex() {
             return ByteBuffer.wrap(key).getLong(LOG_INDEX_AT);
@@ -130,14 +138,16 @@ final class QueueIndexWriteBuffer {
     private long journalBytes;
     private int openRows;
 
-    // The journal row of the current entry.
+    // The buffer changes made by the log entry that is being applied. They are persisted as one journal row, so that a
+    // restart can rebuild the buffer.
     private ByteBuffer records = ByteBuffer.allocate(1024);
     private final List<OpenedRow> opened = new ArrayList<>();
 
     /**
-     * Loads the open rows from the journal.
+     * Rebuilds the buffered index rows by replaying the journal in the store.
      *
-     * @param topicExists journal rows of deleted topics stay in the store until they are the oldest
+     * @param topicExists whether a topic id exists. The journal may still have rows of deleted topics, which are not
+     *     replayed
      * @param writes collects the changes to the store
      */
     QueueIndexWriteBuffer(StateStore store, IntPredicate topicExists, Limits limits, StoreWriteBuffer writes) {
@@ -164,8 +174,8 @@ final class QueueIndexWriteBuffer {
                 open(queue, rest.getLong(), nextRun(value, rest));
             } else if (type == APPEND) {
                 byte[] run = nextRun(value, rest);
-                // If no row is buffered, the journal record that opened it was already evicted. The store then has the
-                // complete row, including this record.
+                // If the queue has no buffered row, the row that this record appended to was already written to the
+                // store in full, and its first journal record was deleted. Skip the record in that case.
                 if (queue.isOpen()) {
                     queue.add(run);
                 }
@@ -190,7 +200,10 @@ final class QueueIndexWriteBuffer {
         return queue == null ? Optional.empty() : queue.visible();
     }
 
-    /** Buffers an encoded {@link ConsecutiveMessageRange}. All calls until the next {@link #endEntry} must be for one topic. */
+    /**
+     * Adds an encoded {@link ConsecutiveMessageRange} to the queue's buffered index row. All calls until the next
+     * {@link #endEntry} must be for one topic.
+     */
     void append(int topicId, int queueId, long baseOffset, byte[] run) {
         OpenRow queue = queue(topicId, queueId);
         if (queue.isOpen() && queue.length + run.length <= limits.rowBytes) {
@@ -205,8 +218,8 @@ final class QueueIndexWriteBuffer {
     }
 
     /**
-     * Writes the queue's buffered row to the store, if there is one, because the log entry adds an unbuffered row after
-     * it.
+     * Writes the queue's buffered index row, if any, to the store. Call this before a log entry adds a later row for
+     * the queue directly to the store.
      */
     void close(int topicId, int queueId, long logIndex) {
         OpenRow queue = queues.get(id(topicId, queueId));
@@ -234,7 +247,11 @@ final class QueueIndexWriteBuffer {
         }
     }
 
-    /** Evicts all journal rows of an entry together, because a restart loads them in key order, not in write order. */
+    /**
+     * Shrinks the buffer by writing out the index rows that the oldest journaled log entry started, and deleting that
+     * entry's journal rows. These journal rows are deleted together, because a restart loads them in key order and not
+     * in write order.
+     */
     private void evictOldestEntry() {
         long logIndex = journal.element().logIndex();
         while (!journal.isEmpty() && journal.element().logIndex() == logIndex) {
@@ -257,7 +274,10 @@ final class QueueIndexWriteBuffer {
         }
     }
 
-    /** Makes all changes visible to readers. All writes must already be in the store. */
+    /**
+     * Makes the changes to the buffered index rows visible to readers. Rows that have left the buffer must already be
+     * in the store.
+     */
     void publish() {
         for (OpenRow queue : changed) {
             queue.publish();
@@ -286,7 +306,7 @@ final class QueueIndexWriteBuffer {
         opened.add(new OpenedRow(queue, baseOffset));
     }
 
-    /** Writes the queue's buffered row to the store and removes it from the buffer, if there is one. */
+    /** Writes the queue's buffered index row, if any, to the store and removes it from the buffer. */
     private void write(OpenRow queue) {
         if (queue.isOpen()) {
             byte[] key = QueueIndex.key(queue.topicId, queue.queueId, queue.baseOffset);
@@ -314,7 +334,10 @@ final class QueueIndexWriteBuffer {
         opened.clear();
     }
 
-    /** The odd factor keeps ids distinct, and spreads the hash codes of equal queue ids in different topics. */
+    /**
+     * Combines a topic id and a queue id into a map key. Multiplying by an odd constant keeps the keys distinct, and
+     * reduces hash collisions between the queues of different topics.
+     */
     private static Long id(int topicId, int queueId) {
         return (topicId * 0x9e3779b1L) << 32 | queueId;
     }

@@ -21,8 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Reads the messages that the queue index has located. They come synchronously from the cache of the log's tail if
- * possible, and otherwise from disk on the log's reader threads.
+ * Reads messages from the Raft log at the locations that the queue index returns. Cached recent entries are read
+ * synchronously; older ones are read from disk on the log's reader threads.
  */
 public final class QueueReader {
 
@@ -30,8 +30,9 @@ public final class QueueReader {
     private static final long NEAR_ENTRIES = 256;
 
     /**
-     * The equivalent of {@link #NEAR_ENTRIES} for log entries with batches for many queues. It is lower because only a
-     * small part of each such entry belongs to the queue being read.
+     * The maximum distance, in log entries, between two message ranges that share a disk read, if the entries hold
+     * batches for many queues. It is lower than {@link #NEAR_ENTRIES}, because only a small part of such an entry
+     * belongs to the queue being read.
      */
     private static final long NEAR_MULTI_ENTRIES = 8;
 
@@ -46,26 +47,31 @@ public final class QueueReader {
     private final MessageLog log;
     private final TopicTable topics;
 
-    // Consumers without batch support take a few messages at a time. Without these caches, each request would read and
-    // decompress the whole batch again.
+    // Caches of recently read log entries and of their decompressed bodies. Consumers without batch support take a few
+    // messages at a time, so each request would otherwise read and decompress the whole batch again.
     private final LogIndexLruCache<LogEntry> read =
             new LogIndexLruCache<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + KEPT_OVERHEAD_BYTES);
     private final LogIndexLruCache<ByteBuffer> opened =
             new LogIndexLruCache<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + KEPT_OVERHEAD_BYTES);
 
-    /** @param topics the source of topic names, which compact batches do not contain */
+    /**
+     * Creates a reader of the given log.
+     *
+     * @param topics provides the topic names for messages from stored batches, which contain only a topic id
+     */
     public QueueReader(MessageLog log, TopicTable topics) {
         this.log = log;
         this.topics = topics;
     }
 
     /**
-     * Reads the messages of the runs in order, until their total size reaches the maximum, but at least one if there is
-     * a run. The future is already complete on return if all were cached.
+     * Reads the messages of the given ranges in order, until their total size reaches {@code bytesMax}. At least one
+     * message is read unless the list is empty. The future is already complete on return if all messages were cached.
      *
-     * @param runs the runs in ascending log order, as {@link QueueIndex#locate} returns them
+     * @param runs the message ranges in ascending log order, as {@link QueueIndex#locate} returns them
      * @return a future that fails with a possibly wrapped {@link CorruptEntryException} or {@link TrimmedException} if
-     *     the first run is unreadable. If a later run is unreadable, it returns the messages before that run
+     *     the first range is unreadable. If a later range is unreadable, the future returns the messages before that
+     *     range
      */
     public CompletableFuture<List<StoredMessage>> read(List<ConsecutiveMessageRange> runs, long bytesMax) {
         return new ReadOperation(runs, bytesMax).proceed(List.of());
@@ -84,7 +90,10 @@ public final class QueueReader {
             this.bytesMax = bytesMax;
         }
 
-        /** Collects messages from the fetched and cached entries, then reads the first missing entry from disk. */
+        /**
+         * Continues the read with the given log entries, which were just read from disk, and with cached entries. If an
+         * entry is in neither, starts an asynchronous disk read that calls this method again.
+         */
         CompletableFuture<List<StoredMessage>> proceed(List<LogEntry> fetched) {
             while (next < runs.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 ConsecutiveMessageRange run = runs.get(next);
@@ -113,8 +122,9 @@ public final class QueueReader {
             boolean nearby = next + 1 < runs.size() && runs.get(next + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)
                     .thenCompose(found -> {
-                        // Copy each entry out of the shared read buffer. The messages are retained for a while and
-                        // accounted by their own size, so they must not keep the whole buffer in memory.
+                        // Copy each log entry out of the shared read buffer. A message may be held for a while and
+                        // counts against memory limits only with its own size, so it must not keep the whole buffer in
+                        // memory.
                         List<LogEntry> entries =
                                 found.stream().map(LogEntry::owned).toList();
                         entries.forEach(entry -> read.put(entry.index(), entry));
@@ -143,8 +153,8 @@ public final class QueueReader {
         }
 
         /**
-         * Converts a range of a compact batch into individual messages, and adds them to the result. Adds nothing if
-         * the topic was purged or the bodies cannot be decompressed.
+         * Converts a range of a compact batch (the Argosy client's batch format) into individual messages, and adds
+         * them to the result. Adds nothing if the topic was deleted permanently or the bodies cannot be decompressed.
          *
          * @param batchOrdinal the position of the batch's first message in its log entry
          */
@@ -162,8 +172,8 @@ public final class QueueReader {
         }
 
         private Optional<ByteBuffer> bodies(ConsecutiveMessageRange run, CompactBatch batch) {
-            // Bypass the cache for a log entry with several batches. The cache holds only one batch per entry, and such
-            // batches are small.
+            // Skip the cache of decompressed bodies if the batch is uncompressed or shares its log entry with other
+            // batches. The cache holds only one batch per log entry, and batches that share an entry are small.
             if (batch.codec() == BodyCompressionCodec.NONE || run.sharesEntry()) {
                 return batch.openBodies();
             }

@@ -6,10 +6,11 @@ import java.util.Optional;
 /**
  * A message read from the log.
  *
- * @param bytes the serialized apache.rocketmq.v2.Message. It may be a view that keeps the whole log entry in memory; a
- *     message from a compact batch has its own bytes
- * @param timestampMillis the entry time of the message's log entry
- * @param targetGroup the consumer group that the message was redriven to; empty if it is for all groups
+ * @param bytes the serialized apache.rocketmq.v2.Message. It may be a view that keeps the whole log entry in memory,
+ *     unless the message was converted from the Argosy client's batch format
+ * @param timestampMillis the timestamp of the message's log entry
+ * @param targetGroup the only consumer group that may receive the message, if it was moved back from that group's
+ *     dead-letter queue; empty if it is for all groups
  */
 public record StoredMessage(
         long offset, ByteBuffer bytes, long timestampMillis, long logIndex, int ordinal, Optional<String> targetGroup) {

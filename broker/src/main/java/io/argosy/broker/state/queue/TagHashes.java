@@ -5,16 +5,19 @@ import io.argosy.broker.state.message.SystemPropertyReader;
 import java.nio.ByteBuffer;
 
 /**
- * Provides the tag hash, or the message group hash, of each message in a log entry. The hash is 0 if the message has
- * none.
+ * Provides one hash per message of a log entry, for the queue index. An instance hashes either the messages' tags or
+ * their FIFO message groups (ordering keys). The hash is 0 for a message without that attribute.
  */
 @FunctionalInterface
 public interface TagHashes {
 
-    /** Indicates that no message has a hash. Callers compare by identity to avoid checking each message. */
+    /**
+     * The instance for a log entry in which every message's hash is 0. Callers compare with it by identity, to avoid
+     * checking each message.
+     */
     TagHashes NONE = ordinal -> 0;
 
-    /** Computes the message group hashes of a batch. */
+    /** Computes the hash of each message's FIFO message group (ordering key) in a batch. */
     static TagHashes ofGroups(PublishBatch batch) {
         int[] hashes = new int[batch.count()];
         ByteBuffer bytes = batch.encode();
@@ -26,6 +29,6 @@ public interface TagHashes {
         return ordinal -> hashes[ordinal];
     }
 
-    /** Returns the hash of the message with this ordinal in the log entry. */
+    /** Returns the hash for the message at the given zero-based position in the log entry. */
     int tagHash(int ordinal);
 }

@@ -34,10 +34,16 @@ public record ConditionalEnqueueApplier(
         FeatureLevel features)
         implements CommandApplier {
 
-    /** The result of applying a RELEASE entry. */
+    /**
+     * The result of applying a {@link ConditionalEnqueue} command, which appends messages only if its precondition
+     * holds.
+     */
     public enum Outcome {
         DONE,
-        /** The precondition no longer holds, because another entry came first or this entry is a duplicate. */
+        /**
+         * Nothing was enqueued, because a message that the command must acknowledge no longer has the expected lease.
+         * Another log entry changed the lease first, or this command is a duplicate.
+         */
         NO_CAUSE,
         NO_SUCH_QUEUE,
         /** An atomic send was rejected because some of its messages, but not all, had been stored before. */
@@ -45,9 +51,10 @@ public record ConditionalEnqueueApplier(
     }
 
     /**
-     * The result of an atomic send.
+     * The result of an atomic send, which publishes to several queues and acknowledges input messages in one step.
      *
-     * @param slots the location of each message, whether stored now or earlier; empty unless the outcome is DONE
+     * @param slots the queue and offset of each message, whether stored now or by an earlier attempt; empty unless the
+     *     outcome is DONE
      */
     public record AtomicSendResult(Outcome outcome, List<MessageLocation> slots) {}
 
@@ -70,7 +77,8 @@ public record ConditionalEnqueueApplier(
         if (release.cause() instanceof ConditionalEnqueue.PendingDue due) {
             return deliver(due, batch, topic, entry.index(), entryTimeMillis);
         }
-        // Reject a deleted target topic: the source message would be acknowledged, and its copy lost with the topic.
+        // This command moves a message into or out of a dead-letter queue. Reject it if the target topic is deleted:
+        // the original would be acknowledged, and its copy lost with the topic.
         if (topic.isEmpty() || topic.get().isDeleted()) {
             return Outcome.NO_SUCH_QUEUE;
         }
@@ -81,7 +89,10 @@ public record ConditionalEnqueueApplier(
         return Outcome.DONE;
     }
 
-    /** Applies an atomic send. All checks run before any state changes, so it takes effect entirely or not at all. */
+    /**
+     * Applies an atomic send, which publishes to several queues and acknowledges input messages. All preconditions are
+     * checked before any state changes, so it takes effect entirely or not at all.
+     */
     private AtomicSendResult atomicSend(
             ConditionalEnqueue.AtomicSend together, PublishBatch batch, long logIndex, long entryTimeMillis) {
         List<MessageLocation> before = published.findStored(batch, together.targets(), entryTimeMillis);
@@ -109,8 +120,9 @@ public record ConditionalEnqueueApplier(
     }
 
     /**
-     * Enqueues the messages that are still pending. Messages for a purged topic are dropped. A soft-deleted topic still
-     * receives them, because it may be restored.
+     * Appends delayed or transactional messages to their queue, skipping any that were already enqueued or canceled. If
+     * the topic was deleted permanently, the messages are dropped. A soft-deleted topic still receives them, because it
+     * may be restored.
      */
     private Outcome deliver(
             ConditionalEnqueue.PendingDue due,
@@ -132,8 +144,8 @@ public record ConditionalEnqueueApplier(
 
     private void append(
             TopicView topic, PublishBatch batch, int first, int count, long logIndex, long entryTimeMillis) {
-        // Index the message groups only from this feature level on, so that all replicas agree. Older versions did not
-        // index them for messages that return to their topic.
+        // Older broker versions did not index the FIFO message groups of messages that are enqueued this way. Index
+        // them only once the feature level shows that all replicas do, so that all have the same index.
         TagHashes groups =
                 topic.isFifo() && features.isOn(Feature.TOGETHER) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
         queues.append(topic, batch.queueId(), logIndex, first, count, entryTimeMillis, batch::tagHash, groups);

@@ -19,7 +19,10 @@ public final class ClusterSettingsApplier implements CommandApplier {
     /** The result of applying a REPLACE_SETTINGS command. */
     public enum Outcome {
         TAKEN,
-        /** The broker group has newer settings, or the change was based on another version. */
+        /**
+         * The command was ignored, because this broker group already has newer settings, or because the command was
+         * based on a version other than the current one.
+         */
         OUTDATED
     }
 

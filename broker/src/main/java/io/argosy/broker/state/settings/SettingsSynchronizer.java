@@ -20,7 +20,10 @@ import java.util.stream.Stream;
  * locally. Any thread may call it.
  */
 public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups) {
-    /** The maximum size of a page, given that the settings of one consumer group take less than 4 KiB. */
+    /**
+     * An upper bound on the size of one page of settings that is sent to another broker group. A page covers at most
+     * 2,000 topics and consumer groups, whose settings take less than 4 KiB each.
+     */
     public static final int PAGE_BYTES_MAX = 8 << 20;
 
     static final int PAGE = 2000;
@@ -33,15 +36,16 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
     public record Page(List<Command> copies, String next) {}
 
     /**
-     * Returns a counter that changes with each settings change since this process started. Read it before reading the
-     * pages.
+     * Returns a counter that changes whenever the settings of a topic or consumer group change; it is not persisted.
+     * Read it before calling {@link #page}, so that a concurrent change is noticed later.
      */
     public long revision() {
         return topics.settingsChanges() + groups.settingsChanges();
     }
 
     /**
-     * Returns one page of the local settings as copy commands.
+     * Returns one page of the local topic and consumer group settings, as commands that copy them to another broker
+     * group.
      *
      * @param after the cursor from the previous page; empty for the first page
      */
@@ -63,16 +67,17 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
     }
 
     /**
-     * Converts a copy command from another broker group into a command to propose here; empty if it would change
-     * nothing.
+     * Converts settings that were received from another broker group into a command to propose in this one; empty if
+     * they would change nothing.
      *
-     * @throws IllegalArgumentException if the copy contains a setting that this version does not support
+     * @throws IllegalArgumentException if the received command contains a setting that this broker version does not
+     *     support
      */
     public Optional<Command> toLocalCommand(ByteBuffer copy, long nowMillis) {
         if (Command.kindOf(copy) == Command.Kind.CONFIGURE) {
             ConfigureTopic theirs = ConfigureTopic.decode(copy);
-            // Start the grace period for a shortened retention anew, because this broker group may have been offline
-            // while it elapsed in the others.
+            // A shortened retention takes effect only after a grace period. Start a new grace period here, because this
+            // broker group may have been offline while the period elapsed in the other groups.
             TopicSettings settings = theirs.settings().withGrace(RetentionGracePeriod.forAnHour(nowMillis));
             return topics.topic(theirs.name())
                     .filter(own -> theirs.settings().isNewerThan(own.shared()))

@@ -1,10 +1,10 @@
 /**
- * This broker group's copy of the cluster-wide settings. One broker group, the <i>home</i>, accepts changes, and the
- * others copy them. The last effective REPLACE_SETTINGS command is stored verbatim in {@code META} under
- * {@code settings}.
+ * This broker group's copy of the cluster-wide settings. Only one broker group, called the <i>home</i>, accepts
+ * changes, and the others copy them. The last REPLACE_SETTINGS command that took effect is stored verbatim in the
+ * {@code META} column family under {@code settings}.
  *
- * <p>Topic and consumer group settings have no home, and are stored with their topic or group.
- * {@link io.argosy.broker.state.settings.SettingsSynchronizer} synchronizes them.
+ * <p>Topic and consumer group settings can be changed in any broker group, and are stored with their topic or consumer
+ * group. {@link io.argosy.broker.state.settings.SettingsSynchronizer} synchronizes them between broker groups.
  */
 @NullMarked
 package io.argosy.broker.state.settings;

@@ -3,13 +3,19 @@ package io.argosy.broker.state.store;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The results of the log entries in the latest apply batch, by log index. Applier thread only. */
+/**
+ * The results of the most recently applied batch of log entries, by log index. They are kept so that the proposer of
+ * each entry can fetch its result. Applier thread only.
+ */
 final class ApplyBatchResults {
 
     private final List<Object> results = new ArrayList<>();
     private long firstIndex;
 
-    /** Starts a new apply batch, and discards the results of the previous one. */
+    /**
+     * Starts collecting results for a new batch of log entries that begins at the given log index, and discards the
+     * previous batch's results.
+     */
     void begin(long firstIndex) {
         results.clear();
         this.firstIndex = firstIndex;

@@ -21,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Raft state machine of a broker group. It dispatches each command to the {@link CommandApplier} of its kind. It
- * applies a batch of entries in three steps: sequence all entries in memory, write the changes and the applied index to
- * the store atomically, and make them visible to readers (D9).
+ * The Raft state machine of a broker group. It dispatches each command to the {@link CommandApplier} for that kind of
+ * command. A batch of log entries is applied in three steps: apply all entries in memory, write the changes and the
+ * applied index to the store atomically, and make the changes visible to readers (D9).
  *
- * <p>The entry time is the leader's timestamp, clamped so that it never decreases. It is part of the state
- * ({@link Family#META} under {@code entry-time}).
+ * <p>The state machine's only clock is the leader's timestamp in each entry, clamped so that it never decreases. This
+ * <i>entry time</i> is persisted in {@link Family#META} under {@code entry-time}.
  */
 public final class BrokerStateMachine implements StateMachine {
 
@@ -41,11 +41,14 @@ public final class BrokerStateMachine implements StateMachine {
     private final List<Consumer<List<LogEntry>>> applyListeners = new CopyOnWriteArrayList<>();
     private volatile LongSupplier readFrom = () -> Long.MAX_VALUE;
 
-    // Applier thread only.
+    // Only the applier thread uses the following fields.
     private long appliedIndex;
     private long storedTimeMillis;
     private final ApplyBatchResults results = new ApplyBatchResults();
-    /** The changes of the latest apply batch, kept for a retry while the disk is full. */
+    /**
+     * The store changes from the latest batch of log entries, until they are written. If the disk is full, they are
+     * kept so that the write can be retried.
+     */
     private Optional<StateStore.Batch> unwritten = Optional.empty();
 
     private volatile boolean full;
@@ -53,8 +56,10 @@ public final class BrokerStateMachine implements StateMachine {
     private volatile long unflushedBytes;
 
     /**
-     * @param appliers the appliers, all built on the same store. Each step calls them in this order, so the topic table
-     *     must precede the appliers that depend on it
+     * Creates the state machine and loads its applied index from the store.
+     *
+     * @param appliers the components that apply commands, all built on the same store. They are always called in list
+     *     order, so the topic table must precede those that depend on it
      */
     public BrokerStateMachine(StateStore store, List<CommandApplier> appliers) {
         this.store = store;
@@ -145,8 +150,9 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Returns whether the command helps to free log space. This includes copying pending messages to the state store
-     * (KEEP), which must be possible in a full log because the oldest log file cannot be deleted before that.
+     * Returns whether the command helps to free log space, so that it must be accepted even when the log is full. That
+     * is true of TRIM_LOG, and of KEEP, which copies waiting delayed and transactional messages to the state store so
+     * that their log file can be deleted.
      */
     @Override
     public boolean freesSpace(ByteBuffer payload) {
@@ -248,8 +254,8 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Returns the result of applying an entry of the latest apply batch. Only the entry's proposer may call it, on the
-     * applier thread right after that batch.
+     * Returns the result of a log entry in the batch that was just applied. Only the entry's proposer may call this, on
+     * the applier thread and before the next batch is applied.
      *
      * @param type the type that the {@link CommandApplier} returns for this kind of command
      */
@@ -258,15 +264,16 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Registers a listener that is called on the applier thread with each batch of entries, once readers can see it.
+     * Registers a listener that is called on the applier thread with each batch of applied log entries, once their
+     * effects are visible to readers.
      */
     public void onApplied(Consumer<List<LogEntry>> listener) {
         applyListeners.add(listener);
     }
 
     /**
-     * Sets the supplier of the lowest log index that readers still need although it is applied. By default, no applied
-     * entry is needed.
+     * Sets the supplier of the oldest applied log entry that readers still need, as reported by
+     * {@link #neededFromIndex}. By default, readers need no applied entry.
      */
     public void readsFrom(LongSupplier index) {
         readFrom = index;

@@ -6,9 +6,10 @@ import java.nio.ByteBuffer;
 import java.util.Set;
 
 /**
- * Applies certain kinds of command within the state machine. An applier is deterministic: it reads only the entry, the
- * entry time and replicated state (R59). All methods run on the applier thread. The constructor loads the persisted
- * state, and every entry after {@link StateStore#appliedIndex()} is then replayed through {@link #sequence}.
+ * A component of the state machine that applies certain kinds of command. It must be deterministic: it reads only the
+ * log entry, the entry's timestamp and replicated state (R59). All methods run on the applier thread. An
+ * implementation's constructor loads the persisted state, and every entry after {@link StateStore#appliedIndex()} is
+ * then replayed through {@link #sequence}.
  */
 public interface CommandApplier {
 
@@ -18,13 +19,14 @@ public interface CommandApplier {
     Set<Command.Kind> kinds();
 
     /**
-     * Discards the in-memory state and reloads it, after the store was restored from a snapshot. Called between apply
-     * batches.
+     * Discards the in-memory state and reloads it, after the store was restored from a snapshot. Never called while a
+     * batch of log entries is being applied.
      */
     void reload(StateStore store);
 
     /**
-     * Step one: applies an entry to the in-memory state. Entries arrive in commit order.
+     * Applies one log entry to the in-memory state. This is the first of three steps, before {@link #index} and
+     * {@link #visible}. Entries arrive in commit order.
      *
      * @param payload the entry's whole payload including its header, from position to limit; read-only
      * @param entryTimeMillis the leader's timestamp of the entry, clamped so that it never decreases
@@ -34,14 +36,14 @@ public interface CommandApplier {
     Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis);
 
     /**
-     * Step two: adds the in-memory changes to the store batch. Called once per apply batch, after all of its entries
-     * were sequenced.
+     * Adds the in-memory changes to the store's write batch. Called once per batch of log entries, after
+     * {@link #sequence} has been called for each of them.
      */
     void index(StateStore.Batch batch);
 
     /**
-     * Step three: makes the changes visible and wakes waiting readers, once the batch is in the store. Proposers get
-     * their results after this.
+     * Makes the changes of a batch of log entries visible and wakes waiting readers, once the changes are in the store.
+     * The proposers of the entries get their results after this.
      */
     default void visible() {}
 }

@@ -22,11 +22,11 @@ final class RocksLibraryLoader {
     private RocksLibraryLoader() {}
 
     /**
-     * Loads the library, unless it is already loaded.
+     * Loads RocksDB's native library, unless it is already loaded. The library is unpacked into the given directory or,
+     * if that fails, into the system's temporary directory.
      *
-     * @throws NoSpaceException if both directories are unusable and at least one is on a full disk
-     * @throws UnsatisfiedLinkError if both directories are unusable for other reasons; the message gives the causes and
-     *     the fix
+     * @throws NoSpaceException if both attempts fail, at least one of them because of a full disk
+     * @throws UnsatisfiedLinkError if both attempts fail for other reasons; the message gives the causes and the fix
      */
     static void load(Path besideStore) {
         RocksLibraryLoader library = new RocksLibraryLoader();
@@ -54,7 +54,8 @@ final class RocksLibraryLoader {
         try {
             Path folder = Files.createTempDirectory("argosy-native-");
             boolean loaded = loadFrom(folder);
-            // Delete the file now: it is not needed once loaded, and would be left behind if the process were killed.
+            // Delete the unpacked library now: the file is not needed once loaded, and would be left behind if the
+            // process were killed.
             StateDirectory.deleteAll(folder);
             return loaded;
         } catch (IOException e) {

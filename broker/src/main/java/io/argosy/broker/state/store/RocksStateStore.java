@@ -58,10 +58,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The RocksDB implementation of the state store. RocksDB's write-ahead log is disabled, because the Raft log serves
- * that purpose (R40). All column families are flushed atomically, so a crash leaves the state as of one applied index,
- * which each batch stores in {@link Family#META}. Every error is thrown, and the applier then stops the replica.
+ * that purpose (R40). Each write also stores its applied Raft index in {@link Family#META}, and all column families are
+ * flushed atomically. After a crash, the state therefore matches exactly one applied index. Every error is thrown, and
+ * the applier thread then stops the replica.
  *
- * <p>Every database call goes through the {@link StoreCloseGuard}, so no shutdown order can access freed memory.
+ * <p>Every database call goes through the {@link StoreCloseGuard}, so that no thread can access freed native memory
+ * during a shutdown.
  */
 public final class RocksStateStore implements StateStore {
 
@@ -76,15 +78,15 @@ public final class RocksStateStore implements StateStore {
     private static final int OPEN_FILES_MAX = 256;
 
     /**
-     * The compaction rate limit is chosen so that the pending compactions take about this long. They finish sooner if
-     * the minimum rate applies.
+     * The target time for RocksDB to finish its outstanding compactions, from which the compaction rate limit is
+     * computed. Small backlogs finish sooner, because the rate limit has a minimum.
      */
     private static final int COMPACTION_SECONDS = 10;
 
     private static final long COMPACTION_BYTES_PER_SECOND_MIN = 4 << 20;
     /**
-     * The rate limit during a flush. It is high because RocksDB shares one limit between flushes and compactions, and a
-     * writer may be waiting for the flush.
+     * The RocksDB write rate limit while a memtable is being flushed. It is very high because RocksDB shares one limit
+     * between flushes and compactions, and a writer may be waiting for the flush.
      */
     private static final long UNPACED_BYTES_PER_SECOND = 1 << 30;
 
@@ -122,7 +124,8 @@ public final class RocksStateStore implements StateStore {
         this.damage = damage;
         Cache cache = own(new LRUCache(memoryBytes, 2));
         WriteBufferManager writeBuffers = own(new WriteBufferManager(memoryBytes / 2, cache));
-        // Request threads have priority over compactions; see also paceCompactions.
+        // Lower the CPU priority of RocksDB's compaction threads, so that they do not delay requests. See also
+        // paceCompactions().
         Env.getDefault().lowerThreadPoolCPUPriority(Priority.LOW);
         this.compactionPace = own(new RateLimiter(UNPACED_BYTES_PER_SECOND, COMPACTION_REFILL_MICROS));
         this.dbOptions = own(new DBOptions())
@@ -204,16 +207,16 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Sets an action that runs on a RocksDB thread before every flush, including automatic ones. The action must make
-     * the log durable up to the state being flushed (D3).
+     * Sets an action that runs on a RocksDB thread before every memtable flush, including automatic ones. The action
+     * must fsync the Raft log, so that the durable state is never ahead of the durable log (D3).
      */
     public void beforeFlush(Runnable action) {
         beforeFlush = action;
     }
 
     /**
-     * Handles flush events on RocksDB's threads. It needs no guard, because closing the database waits for those
-     * threads.
+     * Handles flush events on RocksDB's background threads. It may use the database without the
+     * {@link StoreCloseGuard}, because closing the database waits for those threads.
      */
     private final class FlushListener extends AbstractEventListener {
 
@@ -418,9 +421,10 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Scans with one iterator. Its bounds keep RocksDB from stepping over deleted keys outside the range.
+     * Scans a key range with one RocksDB iterator, but stops early if another thread is waiting to close or restore the
+     * store. The iterator is bounded, so that RocksDB does not step over deleted keys outside the range.
      *
-     * @return the last key visited if the scan yielded to a close or restore, null if the scan is complete
+     * @return the last key visited if the scan stopped early for that reason, or null if the scan is complete
      */
     private byte @Nullable [] scanUntilYield(
             Family family, byte[] from, byte[] to, boolean ascending, BiPredicate<byte[], byte[]> visitor) {
@@ -514,9 +518,9 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Adjusts the compaction rate limit to the pending work. All replicas have the same state and compact at the same
-     * time, so unthrottled compactions would starve requests of CPU for seconds. Low thread priority alone does not
-     * help if the kernel divides CPU time between process sessions (autogroups).
+     * Adjusts RocksDB's compaction rate limit to the outstanding compaction work. All replicas have the same state and
+     * compact at the same time, so unthrottled compactions would starve requests of CPU for seconds. A low thread
+     * priority alone is not enough when Linux autogroup scheduling is enabled.
      */
     private void paceCompactions(RocksDB database) {
         long pendingBytes;
@@ -545,8 +549,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Reads the applied index from the table files only. With the write-ahead log disabled, such a read skips the
-     * memtables.
+     * Returns the applied index that would survive a crash, by reading it from RocksDB's table files only. With the
+     * write-ahead log disabled, such a read skips the memtables.
      */
     @Override
     public long durableAppliedIndex() {
@@ -598,8 +602,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     private CheckedFile check(String name, long sizeBytes) {
-        guard.enter(); // Hold the guard so that no snapshot restore runs concurrently. A file that is being replaced
-        // would look corrupt.
+        guard.enter(); // Block snapshot restores during the checksum verification.
+        // A file that a restore is replacing would look corrupt.
         try (Options options = new Options();
                 SstFileReader reader = new SstFileReader(options)) {
             reader.open(files.path().resolve(name).toString());
@@ -612,7 +616,8 @@ public final class RocksStateStore implements StateStore {
             if (damage.canBeRebuilt().getAsBoolean()) {
                 report(new StateStoreException("table file " + name + " is corrupt: " + e.getMessage(), e));
             }
-            // The state cannot be rebuilt, so only report the corrupt file and keep serving the intact data.
+            // Return the corruption as a result instead of throwing. If the state cannot be rebuilt, the replica keeps
+            // serving its intact data.
             return new CheckedFile(name, sizeBytes, Optional.of(e.getMessage() + ". " + RECOVERY_ADVICE));
         } finally {
             guard.exit();
@@ -638,8 +643,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Verifies the checksums of a snapshot's table files. Otherwise a follower would detect the corruption, and request
-     * the same snapshot again.
+     * Verifies the checksums of a snapshot's table files before it is sent. A follower that received a corrupt snapshot
+     * would reject it and request the same snapshot again.
      */
     private void verifyChecksums(Path copy) throws IOException {
         try (Stream<Path> listed = Files.list(copy)) {
@@ -688,8 +693,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Replaces the state with a snapshot. A crash midway leaves an empty store, which is then restored again; see
-     * {@link StateDirectory}.
+     * Replaces the state with a snapshot. After a crash midway, the next start empties the store and restores the
+     * snapshot again; see {@link StateDirectory}.
      */
     @Override
     public void restore(Path source) throws IOException {
@@ -723,7 +728,10 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    /** Closes the store without flushing, because the log replays whatever is not durable. Closing twice is safe. */
+    /**
+     * Closes the store without flushing, because unflushed changes are replayed from the Raft log at the next start.
+     * Closing twice is safe.
+     */
     @Override
     public void close() {
         guard.markClosed();
@@ -749,8 +757,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * A write batch for RocksDB. It owns its native memory, but each change also uses a column family handle, so the
-     * database must stay open meanwhile.
+     * A RocksDB write batch. Adding a change uses a column family handle, which is freed when the database closes, so
+     * each change must hold the {@link StoreCloseGuard}.
      */
     private final class RocksBatch implements Batch {
 

@@ -18,9 +18,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The state store's directory, with crash-safe replacement by a snapshot. A marker file exists next to it during the
- * replacement, because a crash midway leaves files of two states that cannot be opened. The next start finds the marker
- * and empties the directory, and the state is restored again from the snapshot, which is kept until then.
+ * The state store's directory, whose contents can be replaced by a snapshot in a crash-safe way. A crash during the
+ * replacement leaves a mix of old and new files that cannot be opened. A marker file therefore exists next to the
+ * directory until the replacement is complete. If a start finds the marker, it empties the directory, and the state is
+ * restored again from the same snapshot.
  */
 final class StateDirectory {
 
@@ -54,7 +55,7 @@ final class StateDirectory {
         return folder;
     }
 
-    /** Cleans up after a crash: empties the directory if a replacement was interrupted. */
+    /** Cleans up after a crash: empties the state directory if its replacement by a snapshot was interrupted. */
     void recover() throws IOException {
         Files.createDirectories(folder);
         if (Files.exists(mark)) {
@@ -67,7 +68,10 @@ final class StateDirectory {
         }
     }
 
-    /** Durably records that the files are corrupt, for the next start. Any thread may call it. */
+    /**
+     * Durably records that the state store's files are corrupt, so that the next start moves them aside and rebuilds
+     * the state. Any thread may call it.
+     */
     synchronized void recordCorruption(String what) throws IOException {
         try (FileChannel channel = FileChannel.open(damage, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             channel.write(StandardCharsets.UTF_8.encode(what));
@@ -82,8 +86,9 @@ final class StateDirectory {
     }
 
     /**
-     * Moves the corrupt directory aside for later inspection, and creates an empty one. Only the newest moved directory
-     * is kept. After a crash midway, the next start repeats the move or finds an empty directory.
+     * Renames the corrupt state directory for later inspection, and creates an empty one in its place. Directories that
+     * were renamed earlier are deleted. After a crash midway, the next start either repeats the rename or finds an
+     * empty directory.
      *
      * @return the new path of the corrupt directory
      */
@@ -152,14 +157,18 @@ final class StateDirectory {
         }
     }
 
-    /** Hard-links a table file, which is immutable, and copies any other file, so that the source never changes. */
+    /**
+     * Brings one file of a snapshot into the state directory. An immutable RocksDB table file is hard-linked. Any other
+     * file is copied, so that later writes cannot change the snapshot.
+     */
     private static void linkOrCopy(Path from, Path to) throws IOException {
         if (name(from).endsWith(".sst") || name(from).endsWith(".blob")) {
             try {
                 Files.createLink(to, from);
                 return;
             } catch (UnsupportedOperationException | FileSystemException e) {
-                // Fall back to copying if the file system has no hard links, or differs from the source's.
+                // Fall back to copying if the file system has no hard links, or if the two paths are on different file
+                // systems.
             }
         }
         Files.copy(from, to);

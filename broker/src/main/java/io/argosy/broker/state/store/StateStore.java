@@ -8,8 +8,9 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 
 /**
- * A sorted key-value store whose changes are written atomically with the applied index. Production uses RocksDB, and
- * the simulator uses an in-memory map. One thread writes; readers on any thread see only whole batches.
+ * A sorted key-value store for the replicated state. Each batch of changes is written atomically together with the
+ * index of the last applied Raft entry. Production uses RocksDB, and the test simulator uses an in-memory map. One
+ * thread writes; readers on any thread see only whole batches.
  *
  * <p>Any thread may close the store at any time. Calls that need the data then throw {@link StoreClosedException}.
  */
@@ -24,7 +25,7 @@ public interface StateStore extends AutoCloseable {
         PROGRESS("progress"),
         /** The ids of recently published messages, for deduplication. The oldest keys are deleted first. */
         RECENT_IDS("recent-ids"),
-        /** The newest compact batch of each producer, per queue. */
+        /** The sequence number and offset of each producer's latest batch per queue, for deduplication. */
         PRODUCERS("producers");
 
         private final String label;
@@ -67,7 +68,10 @@ public interface StateStore extends AutoCloseable {
      */
     void flush();
 
-    /** Returns the applied index of the last write. */
+    /**
+     * Returns the index of the last Raft log entry whose changes have been written to this store, whether or not they
+     * are flushed.
+     */
     long appliedIndex();
 
     /** Returns the applied index of the state that would survive a crash now. */
@@ -81,9 +85,10 @@ public interface StateStore extends AutoCloseable {
     long snapshot(Path folder) throws IOException;
 
     /**
-     * Durably replaces the whole state with a snapshot, leaving the snapshot's directory unchanged. Only the writer
-     * thread may call it, and readers wait meanwhile. A scan in progress pauses, and continues after its last key in
-     * the new state. A failure leaves the store closed, unless the snapshot was rejected before anything changed.
+     * Durably replaces the whole state with the snapshot in the given directory, which is left unchanged. Only the
+     * writer thread may call this, and readers wait meanwhile. A scan in progress pauses, and then continues with the
+     * next key in the new state. A failure leaves the store closed, unless the snapshot was rejected before anything
+     * changed.
      */
     void restore(Path folder) throws IOException;
 
@@ -93,14 +98,17 @@ public interface StateStore extends AutoCloseable {
     }
 
     /**
-     * Verifies the checksums of the next file by name; see {@link io.argosy.raft.StateMachine#checkFileAfter}. Any
-     * thread may call it.
+     * Verifies the checksums of the store file whose name sorts next after the given one, so that repeated calls cover
+     * all files. See {@link io.argosy.raft.StateMachine#checkFileAfter}. Any thread may call it.
      */
     default Optional<CheckedFile> checkFileAfter(String name) {
         return Optional.empty();
     }
 
-    /** Ends running scans at their next row, and waits for other calls in progress. */
+    /**
+     * Closes the store. Running scans are aborted at their next row, and other calls in progress are allowed to finish
+     * first.
+     */
     @Override
     void close();
 

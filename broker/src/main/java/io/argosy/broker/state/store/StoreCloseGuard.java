@@ -17,7 +17,8 @@ final class StoreCloseGuard {
     private volatile boolean closed;
 
     /**
-     * Begins a use of the database; waits for a restore in progress.
+     * Acquires shared access to the database, which keeps it from being closed or restored. Waits if a snapshot restore
+     * is in progress.
      *
      * @throws StoreClosedException if the store is closed or closing; {@link #exit} must not be called then
      */
@@ -34,14 +35,15 @@ final class StoreCloseGuard {
     }
 
     /**
-     * Returns whether a long operation must {@link #exit} and {@link #enter} again, because a close or restore is
-     * waiting. A nested operation cannot release the lock, so only the outermost one yields to a restore.
+     * Returns whether a long scan must {@link #exit} and {@link #enter} again, because another thread is waiting to
+     * close or restore the store. A scan that is nested in another database call cannot release the lock, so it is not
+     * asked to yield to a restore.
      */
     boolean mustYield() {
         return closed || (lock.hasQueuedThreads() && lock.getReadHoldCount() == 1);
     }
 
-    /** Rejects every later use, and tells running scans to end. */
+    /** Marks the store as closed, so that later calls to {@link #enter} fail and running scans end. */
     void markClosed() {
         closed = true;
     }

@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Collects an applier's changes to one column family, in order, until they are added to a batch. Not thread-safe. */
+/**
+ * Collects puts and deletes for one column family, in order, while log entries are applied. They are later moved to the
+ * state store's write batch. Not thread-safe.
+ */
 public final class StoreWriteBuffer {
 
     private final Family family;

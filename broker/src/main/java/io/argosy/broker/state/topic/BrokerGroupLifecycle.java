@@ -11,28 +11,28 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Tracks whether the broker group is serving, leaving (being drained) or gone (removed). It is part of
- * {@link TopicTable}, because the stage affects routes. The applier thread writes; any thread may read. The last
- * effective command is stored in {@link Family#META} under {@code stage}.
+ * Tracks the broker group's lifecycle stage: SERVING, LEAVING (being drained) or GONE (removed). It is part of
+ * {@link TopicTable}, because the stage affects the routes of clients. The applier thread writes; any thread may read.
+ * The last command that changed the stage is stored in {@link Family#META} under {@code stage}.
  *
- * <p>CONFIGURE commands switch between SERVING and LEAVING. GONE is final, and is reached only from LEAVING. Its
- * command must directly follow the log index at which the group was found empty, so that no message can be stored in
- * between.
+ * <p>CONFIGURE commands switch between SERVING and LEAVING. GONE is final, and is reached only from LEAVING. The
+ * command that sets GONE must directly follow the log index at which the group was found empty, so that no message can
+ * be stored in between.
  */
 public final class BrokerGroupLifecycle {
     private static final byte[] KEY = "stage".getBytes(StandardCharsets.US_ASCII);
     private static final SetBrokerGroupStage FIRST = new SetBrokerGroupStage(0, BrokerGroupStage.SERVING, 0);
 
     /**
-     * The time for a stage change to reach all clients. They refresh routes every 30 s, and other broker groups learn
-     * of a change a few seconds late.
+     * The time until all clients learn that a broker group has started or stopped draining. Clients refresh their
+     * routes every 30 s, and other broker groups learn of the change a few seconds late.
      */
     private static final long ROUTES_MILLIS = Duration.ofSeconds(35).toMillis();
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile SetBrokerGroupStage last = FIRST;
 
-    // Applier thread only.
+    // Whether the last stage change must still be persisted and announced. Applier thread only.
     private boolean changed;
 
     BrokerGroupLifecycle() {}
@@ -41,14 +41,17 @@ public final class BrokerGroupLifecycle {
         return last.stage();
     }
 
-    /** Returns the time, in epoch milliseconds, by which the routes of all clients reflect the current stage. */
+    /**
+     * Returns the time, in epoch milliseconds, by which all clients will have refreshed their routes since the broker
+     * group's lifecycle stage (serving, draining or removed) last changed.
+     */
     public long propagatedMillis() {
         return last.timestampMillis() + ROUTES_MILLIS;
     }
 
     /**
-     * Registers an action that runs on the applier thread after each stage change, once {@link TopicCatalog#version} has
-     * increased.
+     * Registers an action that runs whenever the broker group changes between serving, draining and removed. It runs on
+     * the applier thread, after {@link TopicCatalog#version} has increased.
      */
     public void onChange(Runnable action) {
         listeners.add(action);
@@ -62,7 +65,10 @@ public final class BrokerGroupLifecycle {
         changed = !last.equals(before);
     }
 
-    /** Applies the command if its transition is allowed, and returns whether the stage changed. */
+    /**
+     * Moves the broker group to the command's lifecycle stage if that transition is allowed, and returns whether the
+     * stage changed.
+     */
     boolean change(SetBrokerGroupStage command, long logIndex) {
         boolean mayGo = current() == BrokerGroupStage.LEAVING && logIndex == command.emptyAtIndex() + 1;
         if (current() == BrokerGroupStage.GONE

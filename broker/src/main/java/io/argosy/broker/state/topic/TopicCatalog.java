@@ -26,15 +26,15 @@ public interface TopicCatalog {
     List<TopicView> all();
 
     /**
-     * Returns the table version, which increases by one with each change and is the same on all replicas at the same
-     * applied index. It increases after the change is visible, so a list from {@link #all} is at least as new as a
-     * version read before it.
+     * Returns the version of the topic catalog, which increases by one with each change and is the same on all replicas
+     * at the same applied index. The version increases only after the change is visible. If a caller reads the version
+     * and then {@link #all}, the list is therefore at least as new as the version.
      */
     long version();
 
     /**
-     * Returns the lifecycle stage of the broker group. A stage change also increases the version, but emits no
-     * {@link Change}.
+     * Returns whether the broker group is serving, being drained or removed. A change of this stage increases
+     * {@link #version}, but is not reported to the listeners for topic changes.
      */
     default BrokerGroupStage stage() {
         return BrokerGroupStage.SERVING;

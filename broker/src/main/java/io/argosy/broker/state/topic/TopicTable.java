@@ -76,13 +76,15 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private volatile int loadedIdsEnd;
     private final AtomicLong settingsChanges = new AtomicLong();
 
-    // Applier thread only.
+    // Only the applier thread uses the following fields.
     private int nextId = 1;
     private long queues;
     private int deletedCount;
     private long sequencedVersion;
     private final List<Change> pending = new ArrayList<>();
-    /** The ids of the topics whose rows the current apply batch must rewrite or delete. */
+    /**
+     * The ids of the topics that have changed in memory, and whose rows the next store write must rewrite or delete.
+     */
     private final Set<Integer> unwritten = new LinkedHashSet<>();
 
     private final List<Consumer<Change>> listeners = new CopyOnWriteArrayList<>();
@@ -112,7 +114,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         });
     }
 
-    // ---- any thread ----
+    // The following methods may be called on any thread.
 
     @Override
     public Optional<TopicView> topic(String name) {
@@ -141,15 +143,16 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Returns whether the topic was created after the store was loaded, so that the loaded state has no data for it.
+     * Returns whether the topic was created after this table was last loaded from the store, at startup or from a
+     * snapshot. Such a topic has no older data in the store to look up.
      */
     public boolean isNew(TopicView topic) {
         return topic.topicId() >= loadedIdsEnd;
     }
 
     /**
-     * Returns the shortest and longest effective retention of all stored topics at the given time; empty if there are
-     * no topics.
+     * Returns the shortest and the longest retention that apply at the given time, over all topics including
+     * soft-deleted ones; empty if there are no topics.
      */
     public Optional<RetentionRange> retentions(long millis) {
         Duration shortest = null;
@@ -186,7 +189,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 .toList();
     }
 
-    /** Returns the topics whose settings have a modification time, sorted by name. Scans all topics. */
+    /**
+     * Returns the topics whose settings have a modification time and are therefore synchronized between broker groups,
+     * sorted by name. Scans all topics.
+     */
     public List<TopicView> changed() {
         return byName.values().stream()
                 .filter(topic -> topic.changedMillis() != 0)
@@ -195,8 +201,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Returns a counter that increases whenever a topic is added to {@link #changed} or its settings change. It
-     * restarts with the process.
+     * Returns a counter that increases whenever a topic's settings change, or a topic is created with settings that
+     * other broker groups must copy. The counter is reset when the process restarts.
      */
     public long settingsChanges() {
         return settingsChanges.get();
@@ -212,7 +218,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return stage.current();
     }
 
-    /** Returns the tracker of the broker group's lifecycle stage, which offers more detail than {@link #stage}. */
+    /**
+     * Returns the object that tracks whether the broker group is serving, being drained or removed. Unlike
+     * {@link #stage}, it also accepts listeners and tells when clients will have seen a change.
+     */
     public BrokerGroupLifecycle lifecycle() {
         return stage;
     }
@@ -223,22 +232,23 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Registers a listener for the id of each purged topic, for use by other appliers. It is called in log order on the
-     * applier thread, while the entry is sequenced. Register it before the first entry is applied.
+     * Registers a listener that receives the id of each permanently deleted topic, so that other parts of the state
+     * machine can drop the topic's data. The listener runs on the applier thread while the deleting log entry is
+     * applied in memory. Register it before the first entry is applied.
      */
     public void onDelete(IntConsumer listener) {
         deleteListeners.add(listener);
     }
 
     /**
-     * Registers a listener for each topic that gains queues. It receives the new settings before readers see them. It
-     * must be registered, and is called, as described for {@link #onDelete}.
+     * Registers a listener for each topic whose queue count increases. The listener receives the updated topic on the
+     * applier thread, before readers can see the new queues. Register it before the first log entry is applied.
      */
     public void onGrow(Consumer<TopicView> listener) {
         growListeners.add(listener);
     }
 
-    /** A listener for a topic that is extended from other broker groups to this one. */
+    /** A listener that is notified when a topic that other broker groups already host is added to this broker group. */
     @FunctionalInterface
     public interface SpreadListener {
         void created(
@@ -246,8 +256,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Registers a listener for each topic that is extended from other broker groups to this one. It must be registered,
-     * and is called, as described for {@link #onDelete}.
+     * Registers a listener for each topic that other broker groups already host and that is now added to this broker
+     * group. The listener runs on the applier thread while the log entry is applied in memory. Register it before the
+     * first entry is applied.
      */
     public void onSpread(SpreadListener listener) {
         spreadListeners.add(listener);
@@ -260,18 +271,18 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Registers a listener for each restored topic, which runs before readers see the topic. It must be registered, and
-     * is called, as described for {@link #onDelete}.
+     * Registers a listener for each soft-deleted topic that is restored. The listener runs on the applier thread,
+     * before readers can see the topic. Register it before the first log entry is applied.
      */
     public void onRestore(RestoreListener listener) {
         restoreListeners.add(listener);
     }
 
-    // ---- applier thread ----
+    // The following methods are called only on the applier thread.
 
     /**
-     * Reloads the topics after a snapshot restore. Listeners are notified of each topic that differs, with the newest
-     * table version, and may get a redundant notification.
+     * Reloads the topics after the store was restored from a snapshot. Listeners are notified of each topic that was
+     * added, changed or removed. All these notifications carry the newest table version, and some may be redundant.
      */
     @Override
     public void reload(StateStore store) {
@@ -325,8 +336,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Changes the broker group's stage. Reaching GONE purges all topics, so that no later message is stored and
-     * acknowledged.
+     * Applies a change of the broker group's lifecycle stage (serving, draining or removed). Removal permanently
+     * deletes all topics, so that no later message is stored and acknowledged.
      */
     private BrokerGroupStage change(SetBrokerGroupStage command, long logIndex) {
         if (stage.change(command, logIndex)) {
@@ -400,8 +411,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Purges the oldest soft-deleted topics until the additional queues fit. Returns false and purges nothing if they
-     * cannot fit.
+     * Makes room for more queues under the broker group's queue limit, by permanently deleting the oldest soft-deleted
+     * topics. Returns false and deletes nothing if that cannot free enough.
      */
     private boolean freeCapacity(int more) {
         long excess = queues + more - GROUP_QUEUES_MAX;
@@ -450,7 +461,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 0);
         if (more > 0) {
             queues += more;
-            // Notify the other appliers before readers see the new queues.
+            // Let other parts of the state machine, such as the queue index, prepare for the new queues before readers
+            // see them.
             growListeners.forEach(listener -> listener.accept(after));
         }
         put(after);
