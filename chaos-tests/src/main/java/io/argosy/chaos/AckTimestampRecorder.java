@@ -9,8 +9,8 @@ import java.util.Arrays;
 public final class AckTimestampRecorder {
 
     /**
-     * The maximum number of array positions by which a timestamp can be out of order. The timestamp array is only
-     * approximately sorted.
+     * The maximum number of array positions by which a recorded timestamp can be out of order. Several threads record
+     * timestamps, so the array is only approximately sorted.
      */
     private static final int DISORDER = 10_000;
 
@@ -49,8 +49,8 @@ public final class AckTimestampRecorder {
     }
 
     /**
-     * Returns the index at which a scan must start. All timestamps before that index are no later than
-     * {@code fromNanos}.
+     * Returns the array index from which to search for timestamps after {@code fromNanos}. All timestamps before that
+     * index are at or before {@code fromNanos}.
      */
     private int firstNear(long fromNanos) {
         int first = count;

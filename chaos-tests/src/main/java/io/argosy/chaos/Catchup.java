@@ -44,8 +44,8 @@ public final class Catchup implements Callable<Integer> {
     private static final int SEGMENT_MIB_MAX = 256;
 
     /**
-     * The number of oldest retained messages that the check for lost messages skips. Messages are not stored exactly in
-     * send order, so retention may have deleted a few that were sent after the oldest retained message.
+     * When this test looks for lost messages, it ignores this many message numbers, starting at the oldest retained
+     * message. Messages are not stored exactly in send order, so retention may have deleted a few in that range.
      */
     private static final int ORDER_SLACK = 1000;
 
@@ -87,7 +87,8 @@ public final class Catchup implements Callable<Integer> {
         Map<String, String> settings = new HashMap<>(Map.of("ARGOSY_TOPIC_QUEUES", "1"));
         if (trimmed) {
             settings.put("ARGOSY_RAFT_MAX_BYTES", (int) (logMib / TRIM_SHARE) + "MiB");
-            // Trimming deletes whole segments. With a few large segments, the log would fill up before it is trimmed.
+            // Retention deletes only whole segments. Keep segments small, or the log would fill up before one can be
+            // deleted.
             settings.put("ARGOSY_RAFT_SEGMENT_SIZE", Math.max(1, Math.min(SEGMENT_MIB_MAX, logMib / 32)) + "MiB");
         }
         boolean good;
@@ -187,7 +188,10 @@ public final class Catchup implements Callable<Integer> {
         RunDirectoryCleaner.delete(cluster.replicaFolder(replica));
     }
 
-    /** Runs a step, printing the catch-up progress while it runs and its effect on the load afterwards. */
+    /**
+     * Runs one step of the test and prints the replicas' catch-up progress meanwhile. Afterwards, prints the longest
+     * pause in acknowledged sends and the number of failed sends.
+     */
     private void step(ProcessCluster cluster, String what, Runnable step) throws Exception {
         print("%s", what);
         long begunNanos = System.nanoTime();

@@ -19,7 +19,10 @@ public final class NodeJsScriptRunner {
         this.project = project;
     }
 
-    /** Whether the scripts can run: this is a source tree, and Node.js and npm are installed. */
+    /**
+     * Returns whether the Node.js test scripts can run, which requires that {@code home} is a source checkout and that
+     * Node.js and npm are installed.
+     */
     public static boolean canRun(Path home) {
         return Files.isDirectory(scripts(home)) && succeeds("node", "--version") && succeeds("npm", "--version");
     }
@@ -39,7 +42,10 @@ public final class NodeJsScriptRunner {
         }
     }
 
-    /** Returns the scripts if {@code scripts/setup-tests.sh} has installed the client and Node.js can run it. */
+    /**
+     * Returns a script runner, or empty if Node.js is unavailable or {@code scripts/setup-tests.sh} has not installed
+     * the RocketMQ Node.js client.
+     */
     public static Optional<NodeJsScriptRunner> installed(Path home) {
         Path project = home.resolve("target/tools/node-client").toAbsolutePath();
         return Files.exists(project.resolve("installed")) && canRun(home)
@@ -47,7 +53,7 @@ public final class NodeJsScriptRunner {
                 : Optional.empty();
     }
 
-    /** Installs the client unless it is up to date. */
+    /** Installs the RocketMQ Node.js client, unless it is already up to date, and returns a script runner. */
     public static NodeJsScriptRunner install(Path home) {
         succeeds(home.resolve("scripts/setup-tests.sh").toString(), "node-client");
         return installed(home)
@@ -55,14 +61,18 @@ public final class NodeJsScriptRunner {
                         + home.resolve("target/tools/node-client.log")));
     }
 
-    /** @param folder the directory in which the client writes its log */
+    /**
+     * Returns a process builder that runs the given Node.js test script.
+     *
+     * @param folder the working directory, in which the RocketMQ Node.js client also writes its log
+     */
     public ProcessBuilder command(Path folder, String script, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of("node", scripts.resolve(script).toString()));
         command.addAll(Arrays.asList(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
         builder.environment().put("NODE_PATH", project.resolve("node_modules").toString());
-        // The client writes its log under the user's home directory.
+        // The RocketMQ Node.js client writes its log under $HOME, so point HOME at the test's directory.
         builder.environment().put("HOME", folder.toString());
         return builder;
     }

@@ -67,8 +67,8 @@ public class ProcessCluster implements AutoCloseable {
     }
 
     /**
-     * Returns an additional broker group of the same size, not yet started. It uses a subdirectory and the next free
-     * ports.
+     * Returns a handle to a second broker group with the same number of replicas, not yet started. The new group uses a
+     * subdirectory of this cluster's directory and the ports after this cluster's ports.
      */
     public ProcessCluster additionalGroup(String name) {
         return new ProcessCluster(home, folder.resolve(name), replicaPort(nodes), nodes, environment);
@@ -270,7 +270,7 @@ public class ProcessCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        // The file is missing if the first start failed, in which case there is nothing to stop.
+        // cluster.env is missing if the cluster failed to start the first time. There is then nothing to stop.
         if (Files.exists(folder.resolve("cluster.env"))) {
             stop();
         }
@@ -296,8 +296,9 @@ public class ProcessCluster implements AutoCloseable {
 
     private ScriptResult execute(List<String> command, Map<String, String> settings, long secondsMax) {
         try {
-            // Capture the output in a file, because servers started by the script could keep a pipe open after it
-            // exits. The file is in the cluster directory so that it is cleaned up even if this process is killed.
+            // Capture the script's output in a file, because servers that the script starts could keep a pipe open
+            // after the script exits. The file is in the cluster directory so that it is cleaned up even if this
+            // process is killed.
             Files.createDirectories(folder);
             Path output = Files.createTempFile(folder, "script", ".out");
             try {

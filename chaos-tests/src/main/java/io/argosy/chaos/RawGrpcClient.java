@@ -41,7 +41,8 @@ final class RawGrpcClient implements AutoCloseable {
     MessagingServiceBlockingStub stub() {
         Metadata headers = new Metadata();
         headers.put(CLIENT_ID, clientId);
-        // Without the language header, the server cannot tell whether queue 0 was chosen or is just the default value.
+        // Protobuf encodes queue ID 0 like an unset field. The server needs the client's language to tell which is
+        // meant.
         headers.put(LANGUAGE, "JAVA");
         return anonymousStub().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
@@ -94,7 +95,8 @@ final class RawGrpcClient implements AutoCloseable {
                     offset = part.getNextOffset();
                 }
             }
-            // A pull from a trimmed offset also returns no messages, but it advances the next offset.
+            // Stop only if the offset did not advance either: a pull from an offset that retention has deleted also
+            // returns no messages, but advances the offset.
             if (messages.size() == before && offset == asked) {
                 return messages;
             }

@@ -19,8 +19,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Keeps connections to the replicas' admin ports. It is used instead of the CLI because starting a CLI process takes
- * CPU away from the cluster being measured.
+ * Keeps gRPC connections to the replicas' admin ports. Tests use these connections instead of the CLI, because starting
+ * a CLI process takes CPU away from the cluster being measured.
  */
 public final class ReplicaAdminConnections implements AutoCloseable {
 

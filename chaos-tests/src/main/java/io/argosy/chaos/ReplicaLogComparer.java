@@ -56,15 +56,16 @@ public final class ReplicaLogComparer {
     }
 
     /**
-     * Compares the logs of the initial replicas. Returns {@link #EQUAL} followed by the compared range, or a
-     * description of the first difference.
+     * Compares the Raft logs of the replicas with which the cluster was created. Returns {@link #EQUAL} followed by the
+     * compared index range, or a description of the first difference.
      */
     static String of(ProcessCluster cluster) {
         return of(cluster, IntStream.rangeClosed(1, cluster.nodes()).boxed().toList(), 0);
     }
 
     /**
-     * Like {@link #of(ProcessCluster)}, for the given replicas, each of which must have all entries up to {@code committed}.
+     * Compares the Raft logs of the given replicas, and checks that each log reaches the index {@code committed}.
+     * Returns a text that starts with {@link #EQUAL}, or a description of the first problem.
      */
     public static String of(ProcessCluster cluster, List<Integer> replicas, long committed) {
         List<LogDigest> logs =

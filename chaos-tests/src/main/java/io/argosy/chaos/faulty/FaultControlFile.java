@@ -20,7 +20,7 @@ public final class FaultControlFile {
         NONE,
         /** Every fsync blocks until the fault ends. */
         HANG,
-        /** Every fsync is delayed by the given number of milliseconds. */
+        /** Every fsync is delayed by a number of milliseconds that the test chooses. */
         SLOW,
         /** Every fsync fails with an I/O error. */
         ERROR,
@@ -28,7 +28,7 @@ public final class FaultControlFile {
         FULL,
         /** Every write fails, as on a file system that was remounted read-only. */
         READ_ONLY,
-        /** The clock is shifted by the given number of milliseconds, which may be negative. */
+        /** The broker's clock is shifted by a number of milliseconds that the test chooses, which may be negative. */
         CLOCK
     }
 
@@ -47,7 +47,9 @@ public final class FaultControlFile {
         this.marker = configuration.resolveSibling(name + ".felt");
     }
 
-    /** Returns the fault control for a replica of the cluster in the given directory. */
+    /**
+     * Returns the file that controls the injected faults of one replica. {@code cluster} is the cluster's directory.
+     */
     public static FaultControlFile of(Path cluster, int replica) {
         return new FaultControlFile(cluster.resolve("broker-" + replica + ".yaml"));
     }
@@ -58,7 +60,7 @@ public final class FaultControlFile {
     public void begin(FaultKind kind, long millis) {
         try {
             Files.deleteIfExists(marker);
-            // Replace the file atomically, because the broker can read it at any time.
+            // Replace the control file atomically, because the broker process can read it at any time.
             Path whole = file.resolveSibling(file.getFileName() + ".new");
             Files.writeString(whole, kind.name().toLowerCase(Locale.ROOT) + " " + millis);
             Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -71,7 +73,7 @@ public final class FaultControlFile {
         begin(kind, 0);
     }
 
-    /** Ends the fault and returns whether the broker triggered it. */
+    /** Ends the injected fault, and returns whether the fault affected at least one operation of the broker. */
     public boolean end() {
         try {
             Files.deleteIfExists(file);
@@ -97,7 +99,7 @@ public final class FaultControlFile {
         }
     }
 
-    /** Records that the fault was triggered. */
+    /** Creates a marker file, which tells the test that the injected fault has affected an operation of the broker. */
     void markTriggered() {
         try {
             if (!Files.exists(marker)) {

@@ -73,7 +73,8 @@ final class FaultyDisk extends ForwardingDisk {
     }
 
     /**
-     * Injects faults into operations that need no new space. These succeed on a full disk but fail on a read-only disk.
+     * Fails if a read-only disk is being simulated. Called before operations that need no new space, such as a delete,
+     * which still succeed on a full disk.
      */
     private void beforeCut() throws IOException {
         if (fault.now().kind() == FaultKind.READ_ONLY) {
@@ -124,7 +125,10 @@ final class FaultyDisk extends ForwardingDisk {
             forwardDirect(blocks, position);
         }
 
-        /** Injects faults into a write. Overwriting existing bytes succeeds even on a full disk. */
+        /**
+         * Throws if the simulated disk fault would fail a write that ends at the given file position. A full disk fails
+         * only writes that grow the file.
+         */
         private void beforeWriteUpTo(long end) throws IOException {
             if (end > sizeBytes()) {
                 beforeWrite();

@@ -21,7 +21,10 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class PowerLossDisk extends ForwardingDisk {
 
-    /** The maximum unsynced bytes per file. The operating system would also start writeback at some point. */
+    /**
+     * The maximum number of unsynced bytes that are buffered in memory per file. Above this limit they are written to
+     * the file, like the writeback of an operating system.
+     */
     private static final long KEPT_BYTES_MAX = 16 << 20;
 
     private final Map<Path, UnsyncedWrites> files = new ConcurrentHashMap<>();

@@ -1,6 +1,7 @@
 /**
- * Disk and clock fault injection for broker processes. {@link FaultyBroker} starts such a broker, and {@link FaultControlFile}
- * controls it from the test process. Only chaos tests load these classes.
+ * Disk and clock fault injection for broker processes. {@link FaultyBroker} starts a broker whose disk and clock can
+ * misbehave, and the test process selects the fault through {@link FaultControlFile}. Only chaos tests load these
+ * classes.
  */
 @NullMarked
 package io.argosy.chaos.faulty;

@@ -12,25 +12,29 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the sends and deliveries of the broker group test for lost, duplicated and early messages. Messages are
- * identified by their body, and times are epoch milliseconds. Thread-safe.
+ * Checks the sends and deliveries of the chaos test with two broker groups for lost messages, duplicates, and delayed
+ * messages that were delivered early. Messages are identified by their body, and times are epoch milliseconds.
+ * Thread-safe.
  */
 final class BrokerGroupHistoryChecker {
     /**
-     * How long after a broker group is killed a duplicate is tolerated. A send that was in flight may be stored both by
-     * the killed broker group and by the other one.
+     * The time after the test kills a broker group during which duplicate messages are tolerated. A send that was in
+     * flight may be stored by the killed broker group and, after a retry, also by the surviving broker group.
      */
     static final long IN_FLIGHT_MILLIS = 10_000;
 
     /**
-     * How long clients may keep sending to a broker group after its draining starts. Clients refresh routes every 30 s,
-     * and 5 s more allow for route propagation and in-flight sends.
+     * How long clients may keep sending to a broker group after an operator starts to drain it for removal. Clients
+     * refresh their routes every 30 s; the other 5 s cover route propagation and in-flight sends.
      */
     static final long ROUTES_MILLIS = 35_000;
 
     private static final int EXAMPLES_MAX = 20;
 
-    /** The client type of a consumer group. */
+    /**
+     * The client library that a consumer group uses: the Argosy client (OWN), RocketMQ's gRPC client (OFFICIAL) or
+     * RocketMQ's older remoting client (CLASSIC).
+     */
     enum ConsumerType {
         OWN,
         OFFICIAL,
@@ -68,7 +72,9 @@ final class BrokerGroupHistoryChecker {
     }
 
     /**
-     * @param stalled the number of senders whose longest gap exceeds the limit
+     * The outcome of checking all recorded sends and deliveries.
+     *
+     * @param stalled the number of producers that went longer than allowed without an acknowledged send
      * @param examples human-readable descriptions of some of the violations
      */
     record CheckResult(
@@ -104,8 +110,8 @@ final class BrokerGroupHistoryChecker {
     }
 
     /**
-     * Records that the send of a message of the continuous workload was acknowledged. Every consumer group must receive
-     * that message.
+     * Records that the broker acknowledged a message from one of the continuously sending producers. Every consumer
+     * group must receive that message.
      */
     synchronized void acked(String sender, String body, long nowMillis) {
         SenderStats by = senders.computeIfAbsent(sender, first -> new SenderStats());
@@ -124,8 +130,8 @@ final class BrokerGroupHistoryChecker {
     }
 
     /**
-     * Records a message that was stored in advance in the broker group that the test drains. Only the consumer that
-     * uses the Argosy client is required to receive it.
+     * Records a backlog message, which the test stores in a broker group before draining that group. Only the consumer
+     * that uses the Argosy client is required to receive backlog messages.
      *
      * @param dueMillis the delivery time, or 0 if the message is not delayed
      */
@@ -143,8 +149,8 @@ final class BrokerGroupHistoryChecker {
     }
 
     /**
-     * Records a delivery to the Argosy client. A redelivery from the same location does not count as a second stored
-     * copy.
+     * Records that a consumer using the Argosy client received a message. The message counts as stored twice only if it
+     * arrives from two different storage locations, so a plain redelivery does not count.
      */
     synchronized void read(String body, StoredLocation location, long nowMillis) {
         MessageRecord fate = fate(body);

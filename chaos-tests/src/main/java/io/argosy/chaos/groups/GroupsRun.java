@@ -50,7 +50,10 @@ public final class GroupsRun implements Callable<Integer> {
     private static final int TRANSACTIONS = 100;
     private static final int REFUSED = 4;
 
-    /** The timeout for consuming the backlog. Remoting consumers need a minute to rediscover a broker group. */
+    /**
+     * How long the test waits for consumers to receive all outstanding messages. Consumers that use RocketMQ's remoting
+     * protocol need a minute to rediscover a restarted broker group.
+     */
     private static final Duration READING = Duration.ofMinutes(3);
 
     private final PrintStream out;
@@ -81,8 +84,8 @@ public final class GroupsRun implements Callable<Integer> {
     private int unread;
 
     /**
-     * The default limit is shorter than the time for which a killed broker group stays down. A client that waits for
-     * that broker group instead of failing over therefore fails the test.
+     * The longest time that a client may go without an acknowledged send. The default is shorter than the downtime of
+     * the killed broker group, so a client that waits for that group instead of failing over fails the test.
      */
     @Option(
             names = "--max-gap",
@@ -130,7 +133,8 @@ public final class GroupsRun implements Callable<Integer> {
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(tools.endpoints()).build();
                 MixedClientWorkload load = new MixedClientWorkload(checker, tools.endpoints(), folder, rate)) {
-            // Start the remoting client first: its consumer begins at the end of each queue unless the queue is new.
+            // Start the RocketMQ remoting client before any producer. Its consumer starts at the end of each queue
+            // unless the queue is new, so it would miss earlier messages.
             if (readers.contains(ConsumerType.CLASSIC)) {
                 load.startRemoting(own.home());
             }
@@ -170,7 +174,8 @@ public final class GroupsRun implements Callable<Integer> {
     }
 
     /**
-     * Checks whether the messages were consumed. Pauses first, because the check scans all messages and blocks senders.
+     * Returns whether all messages acknowledged before the given time have been consumed. Sleeps for a second first,
+     * because callers poll this method and each call blocks the producers while it scans all messages.
      */
     private static boolean isRead(BrokerGroupHistoryChecker checker, long beforeMillis) {
         PollingWaiter.pause(1_000);
@@ -221,11 +226,13 @@ public final class GroupsRun implements Callable<Integer> {
                 checker.rolledBack("transaction-" + i);
             }
         }
-        // Wait long enough to expose a client that never picks up the new route.
+        // Wait beyond the clients' route refresh interval, to detect a client that keeps sending to the drained broker
+        // group.
         PollingWaiter.pause(drainedMillis + ROUTES_MILLIS + 5_000 - System.currentTimeMillis());
         Duration patience = READING.plusMillis(unread);
         boolean unused = PollingWaiter.waitUntil(patience, () -> isRead(checker, drainedMillis + ROUTES_MILLIS));
-        // Retry the removal, because consumers commit their offsets with a delay.
+        // Removing the broker group is rejected until consumers have committed their offsets, which they do with a
+        // delay. Retry until then.
         ScriptResult[] last = new ScriptResult[1];
         unused = PollingWaiter.waitUntil(Duration.ofMinutes(1), () -> {
             last[0] = tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes"));
@@ -234,7 +241,10 @@ public final class GroupsRun implements Callable<Integer> {
         expect(0, "the last remove", last[0]);
     }
 
-    /** Fills the backlog topic with unread, delayed and half messages, and returns the open transactions. */
+    /**
+     * Sends normal, delayed and uncommitted transactional messages to a topic that has no consumer yet, and returns the
+     * open transactions.
+     */
     private List<Transaction> fill(ArgosyClient client, BrokerGroupHistoryChecker checker) {
         Producer producer = client.producer().build();
         int delayed = Math.min(DELAYED_MAX, unread / 10);

@@ -34,7 +34,7 @@ import org.apache.rocketmq.client.apis.ClientException;
 final class MixedClientWorkload implements AutoCloseable {
     static final String TOPIC = "load";
 
-    /** The maximum number of in-flight sends per in-process client. */
+    /** The maximum number of in-flight sends of each producer that runs inside this JVM. */
     private static final int IN_FLIGHT_MAX = 5_000;
 
     private final BrokerGroupHistoryChecker checker;
@@ -144,8 +144,8 @@ final class MixedClientWorkload implements AutoCloseable {
     }
 
     /**
-     * Restarts the Node.js client, which never refreshes a topic's route. Operators must do the same before they remove
-     * a broker group.
+     * Restarts the Node.js client so that it learns the current routes, because that client never refreshes a topic's
+     * route. Operators must also restart such clients before they remove a broker group.
      */
     void restartNode(Path home) throws IOException {
         if (node.isPresent()) {

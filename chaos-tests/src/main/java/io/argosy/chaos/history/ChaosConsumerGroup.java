@@ -2,21 +2,26 @@ package io.argosy.chaos.history;
 
 /** The consumer groups of a chaos run, each with its topic and consumer behavior. */
 public enum ChaosConsumerGroup {
-    /** Argosy simple consumers that leave some messages unacknowledged. */
+    /**
+     * Consumers that use the Argosy client's SimpleConsumer (explicit receive and acknowledge calls) and deliberately
+     * leave some messages unacknowledged.
+     */
     SIMPLE("chaos-simple", ChaosTopic.MAIN),
     /** Argosy push consumers whose listeners occasionally fail. */
     PUSHED("chaos-pushed", ChaosTopic.MAIN),
-    /** Pull consumers that share the queues and commit their offsets. */
+    /** Pull consumers that divide the topic's queues among themselves and commit their offsets. */
     SHARED("chaos-shared", ChaosTopic.MAIN),
     /** Push consumers of the RocketMQ gRPC client. */
     OFFICIAL("chaos-official", ChaosTopic.MAIN),
     ORDERED("chaos-ordered", ChaosTopic.SEQUENCES),
     OFFICIAL_ORDERED("chaos-official-ordered", ChaosTopic.SEQUENCES),
-    /** Simple consumers of the RocketMQ gRPC client. */
+    /** Consumers that use the SimpleConsumer (explicit receive and acknowledge calls) of the RocketMQ gRPC client. */
     OFFICIAL_SIMPLE("chaos-official-simple", ChaosTopic.SEQUENCES),
     /** A push consumer of the RocketMQ Node.js client. */
     NODE_ORDERED("chaos-node-ordered", ChaosTopic.SEQUENCES),
-    /** A simple consumer of the RocketMQ Node.js client. */
+    /**
+     * A consumer that uses the SimpleConsumer (explicit receive and acknowledge calls) of the RocketMQ Node.js client.
+     */
     NODE_SIMPLE("chaos-node-simple", ChaosTopic.SEQUENCES),
     /** Push consumers that nack every message. */
     REFUSING("chaos-refusing", ChaosTopic.FAILING),
@@ -32,10 +37,13 @@ public enum ChaosConsumerGroup {
      */
     STUCK("chaos-stuck-workers", ChaosTopic.STUCK);
 
-    /** The output topic of {@link #PROCESSING}. */
+    /** The topic to which the {@link #PROCESSING} consumer group sends a copy of each message that it processes. */
     public static final String RESULTS = "chaos-results";
 
-    /** The maximum delivery attempts of {@link #REFUSING} and {@link #STUCK}. */
+    /**
+     * The maximum number of delivery attempts in the two consumer groups that fail on purpose, {@link #REFUSING} and
+     * {@link #STUCK}.
+     */
     public static final int FEW_ATTEMPTS = 2;
 
     private static final int USUAL_ATTEMPTS = 17;
@@ -66,7 +74,10 @@ public enum ChaosConsumerGroup {
         return topic == kind.topic() && kind != ChaosMessageKind.PASSING;
     }
 
-    /** Returns whether this consumer group's deliveries are known only at the end of the run. */
+    /**
+     * Returns whether the test learns which messages this consumer group processed only at the end of the run, by
+     * reading the group's output topic.
+     */
     boolean isReadInTheEnd() {
         return this == PROCESSING;
     }

@@ -21,12 +21,15 @@ public final class ChaosHistoryChecker {
     /** The maximum time for a consumer's acknowledgement to reach the broker while there is a leader. */
     private static final int ACK_MILLIS = 5_000;
 
-    /** The state of the final read of one queue. */
+    /** The progress of reading one queue from start to end, which the test does after the workload has stopped. */
     private static final class QueueScan {
         private long next = -1;
-        /** The latest send start time among the messages read so far. */
+        /** The latest time at which a producer started to send any of the messages read from this queue so far. */
         private int newestBegan;
-        /** The highest message ID read so far, by producer or by message group. */
+        /**
+         * The highest message ID read from this queue so far, used to detect reordering. The key is the message group
+         * for FIFO messages, and the producer for other ordered messages.
+         */
         private final Map<Long, Long> newest = new HashMap<>();
     }
 
@@ -44,20 +47,20 @@ public final class ChaosHistoryChecker {
     private final long baseMillis;
     private final MessageHistoryTable ledger = new MessageHistoryTable();
     private final Map<Integer, QueueScan> queues = new HashMap<>();
-    /** The next expected offset of each pull consumer, by reader and queue number. */
+    /** The offset that each pull consumer should receive next, keyed first by consumer and then by queue. */
     private final Map<Long, Map<Integer, Long>> readers = new HashMap<>();
 
     private final List<OffsetJump> jumps = new ArrayList<>();
     private final OffsetCommitChecker commits = new OffsetCommitChecker();
     private final RetentionTrimTracker trims = new RetentionTrimTracker();
-    /** The queue number of each message group. */
+    /** The queue in which each FIFO message group was first found. All messages of the group must be in that queue. */
     private final Map<Long, Integer> sequences = new HashMap<>();
-    /** Counts by consumer group: acknowledged messages, and redeliveries long after an acknowledgement. */
+    /** The number of messages that each consumer group has acknowledged. */
     private final long[] done = new long[GROUPS.length];
 
     private final long[] again = new long[GROUPS.length];
     private final FifoExclusivityChecker turns = new FifoExclusivityChecker();
-    /** Each FIFO message, paired with its predecessor in its message group. */
+    /** Each FIFO message, paired with the previous message of the same message group. */
     private final List<ConsecutivePair> neighbours = new ArrayList<>();
 
     private final List<DeadLetter> deadLetters = new ArrayList<>();
@@ -65,7 +68,10 @@ public final class ChaosHistoryChecker {
     private long delivered;
     private long deliveredAgain;
 
-    /** Creates the history of a run that starts at the given monotonic and wall-clock times. */
+    /**
+     * Creates a checker for a test run. The two arguments give the start of the run on the monotonic clock and on the
+     * wall clock.
+     */
     public ChaosHistoryChecker(long baseNanos, long baseMillis) {
         this.baseNanos = baseNanos;
         this.baseMillis = baseMillis;
@@ -94,8 +100,8 @@ public final class ChaosHistoryChecker {
     }
 
     /**
-     * Records a period in which a leader, connection or client failed. The broker may treat deliveries from that period
-     * as lost.
+     * Records a period during which the test made a leader, connection or client fail. The broker is allowed to
+     * redeliver messages that it delivered during that period.
      */
     public synchronized void faulty(long fromNanos, long toNanos) {
         turns.faulty(fromNanos - baseNanos, toNanos - baseNanos);
@@ -230,8 +236,8 @@ public final class ChaosHistoryChecker {
     }
 
     /**
-     * Returns, for each queue, the next offset that the event's pull consumer should receive. The lookup includes the
-     * consumer group, because one process can read for several.
+     * Returns the offsets, by queue, that the pull consumer named in the event should receive next. A consumer is
+     * identified by its process and its consumer group, because one process can consume for several groups.
      */
     private Map<Integer, Long> at(HistoryEvent fact) {
         return readers.computeIfAbsent(fact.id() << 8 | fact.which(), first -> new HashMap<>());
@@ -250,7 +256,7 @@ public final class ChaosHistoryChecker {
         }
     }
 
-    // ---- the log
+    // ---- events from reading all queues at the end of the test
 
     private void found(HistoryEvent fact, Block block, int i) {
         QueueScan read = queues.computeIfAbsent(fact.place(), first -> new QueueScan());
@@ -311,7 +317,8 @@ public final class ChaosHistoryChecker {
     }
 
     /**
-     * Checks that no consumer group received a FIFO message before its predecessor was acknowledged or dead-lettered.
+     * Checks that no consumer group received the FIFO message {@code id} until the previous message of the same message
+     * group, {@code before}, was acknowledged or dead-lettered.
      */
     private void checkFifoOrder(long before, long id, Set<DeadLetter> buried) {
         Block block = ledger.block(id);
@@ -407,7 +414,10 @@ public final class ChaosHistoryChecker {
         return ledger.block(id).times(group, MessageHistoryTable.index(id)) > 0;
     }
 
-    /** Returns the number of deliveries still outstanding, summed over the given consumer groups. */
+    /**
+     * Returns how many messages the given consumer groups have yet to receive. A message counts once for each group
+     * that is still missing it.
+     */
     public synchronized long awaited(Set<ChaosConsumerGroup> groups) {
         long[] count = new long[1];
         ledger.forEach((first, block) -> {
@@ -447,7 +457,7 @@ public final class ChaosHistoryChecker {
         return ledger.text(id);
     }
 
-    /** Records an anomaly at the time when the message was sent. */
+    /** Records a guarantee violation for a message, timestamped with the start of the message's send. */
     private void report(GuaranteeViolation kind, String what, long id) {
         anomalies.add(kind, what, id, beganMillis(id));
     }

@@ -26,7 +26,7 @@ public enum ChaosMessageKind {
      * dead-lettered.
      */
     WAITING(ChaosTopic.STUCK),
-    /** A message for a temporary topic. The sender reads the topic back and then deletes the topic. */
+    /** A message sent to a temporary topic. The sender reads the topic's messages back and then deletes the topic. */
     PASSING(ChaosTopic.MAIN);
 
     private final ChaosTopic topic;
@@ -44,7 +44,10 @@ public enum ChaosMessageKind {
         return topic.isFifo();
     }
 
-    /** Returns whether messages of this kind get their queue offset when they are sent, rather than later. */
+    /**
+     * Returns whether messages of this kind get their queue offset as soon as they are sent. Delayed and transactional
+     * messages get it only when they are due or committed.
+     */
     boolean isPlacedAtOnce() {
         return this != LATER && this != HALF;
     }

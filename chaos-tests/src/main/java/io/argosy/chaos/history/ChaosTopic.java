@@ -39,7 +39,10 @@ public enum ChaosTopic {
         return ordinal() * PLACES + queue;
     }
 
-    /** Returns the number that identifies a temporary topic's only queue among all queues of the test. */
+    /**
+     * Returns the test-wide queue number for the temporary topic with the given number. Each temporary topic has
+     * exactly one queue.
+     */
     public static int passingPlace(int number) {
         return values().length * PLACES + number;
     }

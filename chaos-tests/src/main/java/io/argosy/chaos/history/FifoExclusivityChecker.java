@@ -21,15 +21,16 @@ final class FifoExclusivityChecker {
     private static final long SECOND = 1_000_000_000;
 
     /**
-     * How long a client must be suspended before the broker may redeliver its messages. The broker drops a client after
-     * 12 s without contact. This value is lower, because the last contact may precede the suspension.
+     * How long a client process must have been suspended before this checker accepts a redelivery of its messages. The
+     * broker drops a client after 12 s without contact. This value is lower, because the last contact may precede the
+     * suspension.
      */
     private static final long AWAY_NANOS = 10 * SECOND;
 
     /**
-     * The shortest time after which the broker may redeliver a message whose first delivery may have been lost. The
-     * broker waits 30 s. This value is lower, because the first delivery may have waited in the client's buffer before
-     * it was recorded.
+     * The minimum time that this checker requires between a delivery made during a fault and the redelivery of the same
+     * message. The broker waits 30 s. This value is lower, because the client may have buffered the first delivery
+     * before recording it.
      */
     private static final long AGAIN_NANOS = 20 * SECOND;
 
@@ -38,7 +39,7 @@ final class FifoExclusivityChecker {
     /** One message delivered to one consumer. */
     private record Delivery(int group, long client, long id) {}
 
-    /** The messages of one message group in one consumer group. */
+    /** Identifies one FIFO message group as consumed by one consumer group. */
     private record MessageGroupKey(int group, long messageGroup) {}
 
     private static final class ProcessingSpan {
@@ -78,7 +79,10 @@ final class FifoExclusivityChecker {
         }
     }
 
-    /** Records that a client process has exited, which ends all its processing. */
+    /**
+     * Records that a client process has exited. From that time on, the client no longer counts as processing any
+     * message.
+     */
     void died(long client, long nowNanos) {
         ends.put(client, nowNanos);
     }
@@ -132,11 +136,15 @@ final class FifoExclusivityChecker {
         }
     }
 
-    /** Returns whether {@code next} is an allowed redelivery that supersedes {@code work}. */
+    /**
+     * Returns whether {@code next} is a permitted redelivery of the message that {@code work} is processing. If so, the
+     * overlap of the two is not a violation.
+     */
     private boolean isSuperseded(ProcessingSpan work, ProcessingSpan next) {
         boolean gaveWay = work.copy.id == next.copy.id && mayRedeliver(work, next.fromNanos);
         if (gaveWay && work.copy.equals(next.copy)) {
-            // If one consumer received the message twice, it is unknown which delivery finished first.
+            // The same consumer received the message twice, and its events do not show which of the two deliveries it
+            // finished first. Assume the earlier end time.
             next.toNanos = Math.min(next.toNanos, work.toNanos);
         }
         return gaveWay;
@@ -146,7 +154,10 @@ final class FifoExclusivityChecker {
         return Math.min(work.toNanos, ends.getOrDefault(work.copy.client, Long.MAX_VALUE));
     }
 
-    /** Returns whether the broker was allowed to treat the delivery as lost and to redeliver the message. */
+    /**
+     * Returns whether the broker was allowed to redeliver a message that a consumer was still processing. That requires
+     * a long suspension of the consumer, or a fault at the time of the first delivery.
+     */
     private boolean mayRedeliver(ProcessingSpan work, long nowNanos) {
         boolean gone = away.getOrDefault(work.copy.client, List.of()).stream()
                 .anyMatch(span -> Math.min(span.toNanos, nowNanos) - span.fromNanos >= AWAY_NANOS

@@ -12,8 +12,8 @@ import java.util.Set;
 final class FinalMessageChecker {
 
     /**
-     * How long all of a client's sends of one kind may fail before this counts as an anomaly. Shorter periods occur
-     * during outages and client startup.
+     * A violation is reported if a producer sent messages of one kind for longer than this time and none of them
+     * succeeded. Shorter periods of failure are normal during outages and client startup.
      */
     private static final int REFUSED_MILLIS = 60_000;
 
@@ -41,7 +41,9 @@ final class FinalMessageChecker {
     private long sent;
     private long unknownButStored;
 
-    /** @param whole whether all queues were read to the end */
+    /**
+     * @param whole whether the test managed to read every queue to its end; if false, missing messages are not reported
+     */
     FinalMessageChecker(
             MessageHistoryTable ledger,
             RetentionTrimTracker trims,
@@ -148,7 +150,10 @@ final class FinalMessageChecker {
         }
     }
 
-    /** Checks that a message and its predecessor in the same atomic send were either both stored or both not stored. */
+    /**
+     * Checks that an atomic multi-message send was not stored partially: this message and the previous message of the
+     * same send must be both stored or both absent.
+     */
     private void checkAtomicSend(long id, Block block, int i, boolean missing) {
         Block before = ledger.block(id - 1);
         int at = MessageHistoryTable.index(id - 1);

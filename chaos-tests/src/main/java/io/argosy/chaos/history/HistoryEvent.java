@@ -57,42 +57,52 @@ public record HistoryEvent(
         return new HistoryEvent(Kind.SENT, sort.ordinal(), -1, id, tag, nowNanos, 0, dueMillis);
     }
 
-    /** Returns the event that a send was acknowledged. The message must be in the log. */
+    /** Creates an event that records an acknowledged send. The checker then requires the message to be in the log. */
     public static HistoryEvent stored(long id, long nowNanos) {
         return ofMessage(Kind.STORED, id, 0, nowNanos);
     }
 
-    /** Like {@link #stored(long, long)}, with the acknowledged queue and offset. */
+    /** Creates an event that records an acknowledged send, with the queue and offset that the broker returned. */
     public static HistoryEvent stored(long id, int place, long offset, long nowNanos) {
         return new HistoryEvent(Kind.STORED, 0, place, id, offset, 0, nowNanos, 0);
     }
 
-    /** Returns the event that a message was rejected, recalled or rolled back. The message must not be in any queue. */
+    /**
+     * Creates an event that records that a message was rejected, recalled (canceled before its delivery time) or rolled
+     * back. The checker then requires the message to be absent from all queues.
+     */
     public static HistoryEvent notStored(long id, long nowNanos) {
         return ofMessage(Kind.NEVER, id, 0, nowNanos);
     }
 
-    /** Returns the event that a send ended with an unknown outcome. The message may or may not be stored. */
+    /** Creates an event that records a send with an unknown outcome. The message may or may not be stored. */
     public static HistoryEvent unknown(long id, long nowNanos) {
         return ofMessage(Kind.UNKNOWN, id, 0, nowNanos);
     }
 
     /**
-     * Returns the event that the recall of a stored message had an unknown outcome. The message may or may not be
-     * delivered.
+     * Creates an event that records an attempt to recall (cancel) a delayed message, with an unknown outcome. The
+     * message may or may not be delivered.
      */
     public static HistoryEvent unsure(long id, long nowNanos) {
         return ofMessage(Kind.UNSURE, id, 0, nowNanos);
     }
 
-    /** Returns the event that a transaction commit has started. The message may be delivered from now on. */
+    /**
+     * Creates an event that records the start of a transaction commit. The transaction's message may be delivered from
+     * this time on.
+     */
     public static HistoryEvent committing(long id, long nowNanos) {
         return ofMessage(Kind.ENDING, id, nowNanos, 0);
     }
 
     // ---- consumers
 
-    /** @param askedNanos when the consumer sent its receive request, or 0 if unknown */
+    /**
+     * Creates an event that records the delivery of a message to a consumer.
+     *
+     * @param askedNanos when the consumer sent its receive request, or 0 if unknown
+     */
     public static HistoryEvent delivered(
             ChaosConsumerGroup group, long id, long askedNanos, long nowNanos, long nowMillis) {
         return new HistoryEvent(Kind.DELIVERED, group.ordinal(), -1, id, -1, askedNanos, nowNanos, nowMillis);
@@ -130,7 +140,10 @@ public record HistoryEvent(
         return new HistoryEvent(Kind.BEGINS, group.ordinal(), place, reader, offset, 0, 0, 0);
     }
 
-    /** Returns the event that a pull consumer received an offset. A {@link #delivered} event identifies the message. */
+    /**
+     * Creates an event that records which queue offset a pull consumer received. A separate {@link #delivered} event
+     * records the message ID.
+     */
     public static HistoryEvent polled(ChaosConsumerGroup group, long reader, int place, long offset) {
         return new HistoryEvent(Kind.POLLED, group.ordinal(), place, reader, offset, 0, 0, 0);
     }
@@ -145,10 +158,11 @@ public record HistoryEvent(
         return new HistoryEvent(Kind.RESUMED, group.ordinal(), place, -1, offset, askedNanos, 0, 0);
     }
 
-    // ---- the log
+    // ---- events from reading all queues at the end of the test
 
     /**
-     * Returns the event that the final read found a message at an offset. Each queue must be reported in offset order.
+     * Creates an event that records a message found when the test reads all queues at the end. The events of each queue
+     * must be reported in offset order.
      */
     public static HistoryEvent found(int place, long offset, long id) {
         return new HistoryEvent(Kind.FOUND, 0, place, id, offset, 0, 0, 0);

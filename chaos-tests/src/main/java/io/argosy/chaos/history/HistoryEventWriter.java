@@ -57,14 +57,17 @@ public final class HistoryEventWriter implements Closeable {
         part.putLong(position + 24, event.beganNanos());
         part.putLong(position + 32, event.endedNanos());
         part.putLong(position + 40, event.millis());
-        // Write the header word last, with release semantics: the reader takes it as the sign that the event is
-        // complete.
+        // Write the event's first 8 bytes last, with release semantics. The reading process treats the event as
+        // complete once those bytes are nonzero.
         long head = (long) event.kind().ordinal() << 56 | (long) event.which() << 48 | (event.place() & 0xffff_ffffL);
         WORDS.setRelease(part, position, head);
         position += FACT_BYTES;
     }
 
-    /** Returns the file's record sizes and event ordinals as JSON object members, for writers in other languages. */
+    /**
+     * Describes the history file's format (record size, chunk size and event type codes) as JSON fields, so that test
+     * clients in other languages can write the same format.
+     */
     public static String jsonMembers() {
         return String.format(
                 Locale.ROOT,

@@ -27,14 +27,20 @@ final class MessageHistoryTable {
     private static final RecordedSendOutcome[] FATES = RecordedSendOutcome.values();
     private static final ChaosMessageKind[] SORTS = ChaosMessageKind.values();
 
-    /** The upper bound of a producer's sequence numbers. An ID with a larger number was never sent. */
+    /**
+     * The exclusive upper bound of the per-producer sequence number, which is the low 32 bits of a message ID. An ID
+     * beyond this bound cannot belong to a sent message.
+     */
     private static final int NUMBER_MAX = 1 << 28;
 
     private static final int PRODUCERS_MAX = 1 << 16;
 
-    /** The data of a range of consecutive messages from one producer. */
+    /**
+     * The recorded facts about a range of consecutive messages from one producer, in parallel arrays with one element
+     * per message.
+     */
     static final class Block {
-        /** The {@link ChaosMessageKind} ordinal plus 1, or 0 if the message was never sent. */
+        /** For each message, its {@link ChaosMessageKind} ordinal plus 1, or 0 if the message was never sent. */
         final byte[] sorts = new byte[BLOCK];
 
         final byte[] fates = new byte[BLOCK];
@@ -92,14 +98,17 @@ final class MessageHistoryTable {
         }
     }
 
-    /** The deliveries of a block's messages to one consumer group. */
+    /**
+     * The delivery counts and times that one consumer group recorded for a range of consecutive messages, in parallel
+     * arrays with one element per message.
+     */
     static final class GroupDeliveries {
         final byte[] times = new byte[BLOCK];
-        /** The monotonic time of the first delivery. */
+        /** For each message, the time of its first delivery on the monotonic clock. */
         final int[] got = new int[BLOCK];
-        /** The wall-clock time of the first delivery. */
+        /** For each message, the time of its first delivery on the wall clock. */
         final int[] gotDay = new int[BLOCK];
-        /** The start time of the latest receive request that returned the message. */
+        /** For each message, the start time of the latest receive request that returned it. */
         final int[] asked = new int[BLOCK];
 
         final int[] acknowledging = new int[BLOCK];
@@ -142,7 +151,10 @@ final class MessageHistoryTable {
         return id >>> 32 << 32 | block(id).tags[index(id)];
     }
 
-    /** Passes each block and the ID of its first message to {@code target}, ordered by producer. */
+    /**
+     * Calls {@code target} for each block of consecutive messages, in producer order, with the ID of the block's first
+     * message.
+     */
     void forEach(BiConsumer<Long, Block> target) {
         for (int producer : new TreeSet<>(producers.keySet())) {
             List<Block> blocks = producers.getOrDefault(producer, List.of());

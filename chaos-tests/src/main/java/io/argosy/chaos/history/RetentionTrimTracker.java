@@ -12,7 +12,10 @@ final class RetentionTrimTracker {
 
     /** The first retained offset of each queue that was trimmed. */
     private final Map<Integer, Long> begins = new HashMap<>();
-    /** The latest send time that a deleted message can have. */
+    /**
+     * An upper bound on the send time of the messages that retention has deleted. A message sent after this time must
+     * still exist.
+     */
     private int newestMillis;
 
     void begins(int place, long offset) {
@@ -22,8 +25,8 @@ final class RetentionTrimTracker {
     }
 
     /**
-     * Updates the latest send time that a message deleted by retention can have. Does so only if the given message is
-     * the oldest remaining one in a queue from which retention has deleted messages.
+     * Notes a message that was found when the test read all queues at the end. If it is the oldest message left in a
+     * queue that retention has trimmed, its send time bounds the send times of the deleted messages.
      */
     void found(int place, long offset, Block block, int i) {
         if (begins.getOrDefault(place, -1L) == offset) {

@@ -93,20 +93,27 @@ public final class ClusterLinkProxies implements AutoCloseable {
     }
 
     /**
-     * Returns the directions that carry traffic from one replica to another, whichever of them opened the connection.
+     * Returns the proxy directions that carry bytes from replica {@code from} to replica {@code to}. There are two,
+     * because either replica can open a connection to the other.
      */
     public List<FaultProxy.Direction> between(int from, int to) {
         return List.of(link(from, to).there(), link(to, from).back());
     }
 
-    /** Returns the directions that carry traffic from the other replicas to this replica. */
+    /**
+     * Returns the proxy directions (one-way halves of proxied links) that carry bytes from all other replicas to the
+     * given replica.
+     */
     public List<FaultProxy.Direction> toReplica(int replica) {
         return others(replica)
                 .flatMap(other -> between(other, replica).stream())
                 .toList();
     }
 
-    /** Returns the directions that carry traffic from this replica to the other replicas. */
+    /**
+     * Returns the proxy directions (one-way halves of proxied links) that carry bytes from the given replica to all
+     * other replicas.
+     */
     public List<FaultProxy.Direction> fromReplica(int replica) {
         return others(replica)
                 .flatMap(other -> between(replica, other).stream())
@@ -125,7 +132,8 @@ public final class ClusterLinkProxies implements AutoCloseable {
     }
 
     /**
-     * Sets whether client connections to a replica are rejected. Returns the number rejected since the previous call.
+     * Sets whether the proxy in front of a replica rejects new client connections. Returns the number of connections
+     * rejected since the previous call.
      */
     public long rejectClients(int replica, boolean on) {
         return Optional.ofNullable(clients.get(replica)).orElseThrow().reject(on);

@@ -23,7 +23,10 @@ public final class FaultProxy implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** The fault state of one direction, shared by all connections of the proxy. */
+    /**
+     * The network faults currently applied to one direction of traffic through the proxy. They affect all of the
+     * proxy's connections.
+     */
     public static final class Direction {
         private boolean held;
         private boolean closed;
@@ -133,17 +136,20 @@ public final class FaultProxy implements AutoCloseable {
         return server.getLocalPort();
     }
 
-    /** Returns the direction toward the target. */
+    /** Returns the fault controls for traffic from the connecting side to the target port. */
     public Direction there() {
         return there;
     }
 
-    /** Returns the direction from the target back to the caller. */
+    /** Returns the fault controls for traffic from the target port back to the connecting side. */
     public Direction back() {
         return back;
     }
 
-    /** Sets whether new connections are closed immediately. Returns the number rejected since the previous call. */
+    /**
+     * Sets whether the proxy rejects new connections by closing them immediately. Returns the number of connections
+     * rejected since the previous call.
+     */
     public long reject(boolean on) {
         refusing = on;
         return rejected.getAndSet(0);
@@ -206,7 +212,8 @@ public final class FaultProxy implements AutoCloseable {
                     if (!opposite.isSilent()) {
                         throw gone;
                     }
-                    // Half-open connection: discard the bytes sent to the closed end.
+                    // The receiver has closed its socket. To simulate a half-open connection, drop the bytes without
+                    // telling the sender.
                 }
             }
             direction.awaitHealed();

@@ -81,7 +81,10 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         });
     }
 
-    /** Starts a push consumer that fails one in {@code failsOf} delivery attempts. */
+    /**
+     * Starts a push consumer whose listener deliberately fails at random, on average once in {@code failsOf}
+     * deliveries.
+     */
     private void push(ChaosConsumerGroup group, int failsOf, Random random) {
         pushing.add(client.pushConsumer(group.title())
                 .subscribe(group.topic().title())
@@ -100,7 +103,10 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                 .build());
     }
 
-    /** Runs the step until this object is closed. Backs off briefly after an error, such as a failover. */
+    /**
+     * Calls {@code step} in a loop until the consumers are closed. Sleeps briefly after a client error, such as one
+     * caused by a leader failover.
+     */
     private void repeat(Runnable step) {
         while (!closed) {
             try {
@@ -124,7 +130,10 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         }
     }
 
-    /** Receives one batch and leaves one in twenty messages unacknowledged. */
+    /**
+     * Receives one batch of messages and acknowledges most of them. One in twenty is deliberately left unacknowledged,
+     * so that the broker must redeliver it.
+     */
     private void take(SimpleConsumer consumer, Random random) {
         long askedNanos = System.nanoTime();
         List<ReceivedMessage> done = new ArrayList<>();
@@ -153,8 +162,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     }
 
     /**
-     * Acknowledges a message and sends its result atomically. Occasionally waits first until the invisible duration
-     * expires, so that another consumer also receives the message.
+     * Acknowledges a message and sends a copy to the results topic in one atomic operation. Occasionally sleeps first
+     * until the message's lease has expired, so that a second consumer processes the same message.
      */
     private static void process(Producer producer, ReceivedMessage message, Random random) {
         if (random.nextInt(500) == 0) {
@@ -166,7 +175,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         try {
             var unused = step.send();
         } catch (ArgosyException.UnknownOutcome e) {
-            // The first attempt may have succeeded. Retrying is safe.
+            // The send may or may not have succeeded. Sending the same atomic operation again cannot apply it twice.
             var unused = step.send();
         }
     }
@@ -211,8 +220,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                         consumer.subscribe(ChaosTopic.MAIN.title());
                         subscribed = true;
                     }
-                    // Use the start of the previous poll as the request time, because the consumer may have requested
-                    // the committed offsets during that poll.
+                    // The checker needs a time no later than the consumer's request for its committed offsets. That
+                    // request may have been sent during the previous poll, so use the start of that poll.
                     resuming.askedNanos = polledNanos;
                     polledNanos = System.nanoTime();
                     got(ChaosConsumerGroup.SHARED, consumer.poll(POLL));
@@ -221,7 +230,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                         commit(consumer);
                     }
                 } catch (ArgosyException | IllegalStateException e) {
-                    // The queue may have been reassigned to another consumer.
+                    // One possible cause of this error is that a queue was just reassigned to another consumer. Wait,
+                    // then poll again.
                     PollingWaiter.pause(RETRY_MILLIS);
                 }
             }
@@ -236,7 +246,10 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         }
     }
 
-    /** Reads all queues, and periodically seeks to a random recent offset in one of them. */
+    /**
+     * Runs a pull consumer that reads all queues of the main test topic, and periodically seeks to a random recent
+     * offset in one queue.
+     */
     private void seek(Random random) {
         try (PullConsumer consumer =
                 client.pullConsumer(ChaosConsumerGroup.SEEKING.title()).build()) {

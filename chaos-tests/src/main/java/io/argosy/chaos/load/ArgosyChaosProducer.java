@@ -29,7 +29,10 @@ final class ArgosyChaosProducer implements ChaosProducer {
 
     private final Producer producer;
 
-    /** @param committing called with the message ID before a transaction is committed in response to a status check */
+    /**
+     * @param committing called with the message ID just before the producer answers "commit" to the broker's status
+     *     check of an open transaction
+     */
     ArgosyChaosProducer(ArgosyClient client, LongConsumer committing) {
         producer = client.producer()
                 .transactionChecker(

@@ -22,12 +22,15 @@ import java.util.function.Consumer;
 /** Sends a mix of message kinds at a fixed rate and records the outcome of each send. */
 final class ChaosMessageGenerator implements AutoCloseable {
 
-    /** The number of message groups in use at a time. It is small so that each group has messages queued. */
+    /**
+     * The number of FIFO message groups (ordering keys) that the generator sends to at a time. The number is small so
+     * that messages queue up within each group.
+     */
     private static final int GROUPS = 40;
 
     /**
-     * The approximate number of messages sent to one message group before the generator switches to a new group.
-     * Applies only if more message groups are configured than are used at a time.
+     * The approximate number of messages sent to one FIFO message group before the generator replaces it with a new
+     * group. Groups are replaced only if the test is configured with more than {@code GROUPS} of them.
      */
     private static final int MESSAGES_OF_GROUP = 6;
 
@@ -42,7 +45,8 @@ final class ChaosMessageGenerator implements AutoCloseable {
     private final List<ChaosMessageKind> mix;
     private final ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
     /**
-     * The message groups with a send in flight. They get no further message until it completes, so the order is known.
+     * The FIFO message groups that have a send in flight. The generator sends nothing more to such a group until that
+     * send completes, so that the expected order of the group's messages is known.
      */
     private final Set<Integer> busy = ConcurrentHashMap.newKeySet();
     /**
@@ -82,8 +86,8 @@ final class ChaosMessageGenerator implements AutoCloseable {
     }
 
     /**
-     * Returns a list in which each message kind appears according to its percentage. Plain messages make up the
-     * remainder.
+     * Returns a list from which the kind of each message is drawn at random. Each kind is repeated in proportion to its
+     * share of the traffic, and ordinary messages fill the list up to 100 entries.
      */
     private static List<ChaosMessageKind> mix(Set<ChaosMessageKind> possible, Set<ChaosMessageKind> wanted) {
         if (wanted.size() == 1) {
@@ -225,7 +229,8 @@ final class ChaosMessageGenerator implements AutoCloseable {
         }
         var unused = half.end(commits).whenComplete((nothing, failure) -> {
             long now = System.nanoTime();
-            // Even if the commit or rollback failed, a transaction status check produces the same outcome.
+            // Ignore a failure of the commit or rollback request. The broker then asks a producer for the transaction's
+            // status, and gets the same decision.
             facts.add(commits ? HistoryEvent.stored(id, now) : HistoryEvent.notStored(id, now));
             open.arriveAndDeregister();
         });

@@ -18,13 +18,16 @@ interface ChaosProducer extends AutoCloseable {
         static final StoredLocation UNKNOWN = new StoredLocation(-1, -1);
     }
 
-    /** A delayed message that has been stored. */
+    /** A handle to a delayed message that the broker has stored, through which the test can cancel the message. */
     interface DelayedMessage {
-        /** Recalls the message. The result is true if no consumer will ever receive it. */
+        /**
+         * Asks the broker to cancel the delayed message. The future yields true if no consumer will ever receive the
+         * message.
+         */
         CompletableFuture<Boolean> recall();
     }
 
-    /** A half message whose transaction is still open. */
+    /** A handle to a transactional message that the broker has stored, and that is not yet committed or rolled back. */
     interface OpenTransaction {
         /** Commits the transaction, or rolls it back. */
         CompletableFuture<?> end(boolean commit);

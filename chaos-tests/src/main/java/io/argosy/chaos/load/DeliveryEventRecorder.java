@@ -14,15 +14,18 @@ import java.util.concurrent.ThreadLocalRandom;
 final class DeliveryEventRecorder {
 
     /**
-     * How long a deliberately slow consumer takes for one message. This is longer than the broker waits before it
-     * redelivers a message whose delivery may have been lost.
+     * The time that a deliberately slow consumer spends on one message. It exceeds the time after which the broker
+     * redelivers a message that it suspects was lost on the way to the consumer.
      */
     private static final int LONG_MILLIS = 40_000;
 
-    /** One in this many FIFO messages is processed slowly. */
+    /** The consumers deliberately process one FIFO message in this many very slowly. */
     private static final int LONG_OF = 100;
 
-    /** The maximum number of messages in slow processing at once, so that other messages still make progress. */
+    /**
+     * The maximum number of messages that this process deliberately handles very slowly at the same time. The limit
+     * lets other messages still make progress.
+     */
     private static final int LONG_AT_ONCE = 4;
 
     private static final int SHORT_MILLIS_MAX = 10;
@@ -54,8 +57,8 @@ final class DeliveryEventRecorder {
                             group, id.getAsLong(), askedNanos, System.nanoTime(), System.currentTimeMillis())
                     .by(client));
             if (group.topic().isFifo()) {
-                // Only push consumers are made slow, because the broker does not take a message away from a push
-                // consumer that is still alive.
+                // Only push consumers may be very slow, because the broker lets a live push consumer keep a message. A
+                // simple consumer's message would time out and be redelivered.
                 work(group != ChaosConsumerGroup.OFFICIAL_SIMPLE);
             }
         } else {
@@ -64,7 +67,10 @@ final class DeliveryEventRecorder {
         return id;
     }
 
-    /** Simulates processing time, so that a concurrent delivery in the same message group shows up as an overlap. */
+    /**
+     * Sleeps to simulate processing a message. If the broker wrongly delivers two messages of one FIFO message group at
+     * once, their recorded processing times then overlap.
+     */
     private void work(boolean mayBeLong) {
         Random random = ThreadLocalRandom.current();
         if (mayBeLong && random.nextInt(LONG_OF) == 0 && longOnes.tryAcquire()) {

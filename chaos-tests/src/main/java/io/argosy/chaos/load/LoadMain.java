@@ -65,7 +65,10 @@ public final class LoadMain implements Callable<Integer> {
         System.exit(new CommandLine(new LoadMain()).execute(args));
     }
 
-    /** Halts the process after an error that no injected fault explains, which fails the run. */
+    /**
+     * Halts this client process after an unexpected error, meaning one that is not caused by an injected fault. The
+     * test runner sees the exit and fails the test.
+     */
     @SuppressWarnings("SystemExitOutsideMain") // All client threads must stop immediately.
     static void fail(Throwable failure) {
         System.err.println("this client cannot go on: " + failure);
@@ -75,7 +78,10 @@ public final class LoadMain implements Callable<Integer> {
         Runtime.getRuntime().halt(70);
     }
 
-    /** Halts the process after a timeout, because a clean shutdown can take long if the cluster has already stopped. */
+    /**
+     * Starts a background thread that halts this JVM after a timeout, because closing the clients can take a long time
+     * if the cluster has already stopped.
+     */
     private static void haltSoon() {
         Thread halting = new Thread(
                 () -> {

@@ -28,8 +28,8 @@ final class RocketMqChaosConsumers implements AutoCloseable {
     private static final Duration INVISIBLE = Duration.ofSeconds(30);
 
     /**
-     * The time after which the rest of a received batch is skipped, well before the broker redelivers it to other
-     * consumers.
+     * The time after receiving a batch at which the consumer skips the batch's remaining messages. It is well below the
+     * time at which the broker redelivers those messages to other consumers.
      */
     private static final long FRESH_NANOS = Duration.ofSeconds(15).toNanos();
 
@@ -78,7 +78,11 @@ final class RocketMqChaosConsumers implements AutoCloseable {
         return body;
     }
 
-    /** @param failsOf one in this many messages fails on its first delivery */
+    /**
+     * Records a delivery and returns whether to acknowledge the message.
+     *
+     * @param failsOf the consumer deliberately fails the first delivery of one message in this many
+     */
     private boolean isDone(ChaosConsumerGroup group, MessageView view, int failsOf) {
         OptionalLong id = recorder.got(group, body(view), 0);
         if (view.getDeliveryAttempt() == 1 && view.getMessageId().hashCode() % failsOf == 0) {
@@ -94,15 +98,16 @@ final class RocketMqChaosConsumers implements AutoCloseable {
             try {
                 take(group, consumer);
             } catch (ClientException | RuntimeException e) {
-                // The leader failed. Unacknowledged messages will be redelivered.
+                // The request failed, for example because the leader went down. Keep going: the broker redelivers
+                // unacknowledged messages.
                 PollingWaiter.pause(50);
             }
         }
     }
 
     /**
-     * Receives and processes one batch. After a message fails, the rest of its message group is skipped, to be
-     * redelivered in order.
+     * Receives and processes one batch of FIFO messages. After a message fails, skips the later messages of the same
+     * message group, which the broker then redelivers in order.
      */
     private void take(ChaosConsumerGroup group, SimpleConsumer consumer) throws ClientException {
         Set<String> held = new HashSet<>();

@@ -34,10 +34,16 @@ final class RocketMqChaosProducer implements ChaosProducer {
     private static final int THREADS = 4;
 
     private final Producer producer;
-    /** Runs transactions and recalls, for which the client has only blocking calls. */
+    /**
+     * The threads that run transactions and recalls (cancellations of delayed messages), because the RocketMQ client
+     * offers only blocking methods for these.
+     */
     private final ExecutorService blocking = Executors.newFixedThreadPool(THREADS);
 
-    /** @param committing called with the message ID before a transaction is committed in response to a status check */
+    /**
+     * @param committing called with the message ID just before the producer answers "commit" to the broker's status
+     *     check of an open transaction
+     */
     RocketMqChaosProducer(RocketMqClientFactory client, LongConsumer committing) throws ClientException {
         TransactionChecker checker = view -> {
             long id = TestMessageBody.id(RocketMqChaosConsumers.body(view)).orElseThrow();
@@ -117,7 +123,10 @@ final class RocketMqChaosProducer implements ChaosProducer {
         throw new UnsupportedOperationException("the official client cannot send together");
     }
 
-    /** Returns false, because this client does not distinguish a rejection from a lost response. */
+    /**
+     * Always returns false, because the RocketMQ client's errors do not distinguish a rejected send from a lost
+     * response. Any failed send may therefore have been stored.
+     */
     @Override
     public boolean isNotStored(Throwable failure) {
         return false;

@@ -25,7 +25,10 @@ public final class StuckMain implements Callable<Integer> {
     public enum ConsumerType {
         /** The Argosy push consumer. */
         PUSH,
-        /** The Argosy simple consumer, which receives several messages of a message group at once. */
+        /**
+         * The Argosy client's SimpleConsumer, which can receive several messages of one FIFO message group in a single
+         * call.
+         */
         SIMPLE,
         /** The push consumer of the RocketMQ gRPC client. */
         OFFICIAL

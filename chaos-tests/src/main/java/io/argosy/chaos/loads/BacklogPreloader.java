@@ -32,7 +32,7 @@ final class BacklogPreloader {
         all(cluster, count, 100_000, (producer, i) -> producer.sendAsync(messages.apply(i)));
     }
 
-    /** Sends half messages and leaves their transactions open. */
+    /** Sends {@code count} transactional messages without committing or rolling back any of them. */
     static void begin(ProcessCluster cluster, int count, int atOnce, IntFunction<Message> messages)
             throws InterruptedException {
         all(cluster, count, atOnce, (producer, i) -> producer.sendInTransactionAsync(messages.apply(i)));

@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A workload in which one unacknowledged message blocks 100,000 messages of its message group, and 100 messages of
- * other groups follow in the same queue.
+ * A stress workload for head-of-line blocking in a FIFO queue. One unacknowledged message blocks 100,000 messages of
+ * its message group. Behind them in the same queue are 100 messages of other groups, which should still be delivered.
  */
 final class BlockedMessageGroupWorkload implements StressWorkload {
 

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A workload of scattered reads of old messages: it redrives 20,000 dead-letter messages, then consumes 5,000 queues
- * with one message each.
+ * A stress workload that makes the broker read old messages scattered across its log. It redrives (re-sends) 20,000
+ * dead-letter messages, then consumes 5,000 queues with one message each.
  */
 final class DeadLetterRedriveWorkload implements StressWorkload {
 

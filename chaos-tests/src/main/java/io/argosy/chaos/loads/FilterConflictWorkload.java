@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A workload of eight consumer groups with a backlog of 800,000 messages and two different filters each, as during a
- * rolling update. One consumer selects 1 message in 10,000; the other slowly consumes all messages.
+ * A stress workload in which the consumers of a group use different filters, as during a rolling update. Eight consumer
+ * groups read a backlog of 800,000 messages. In each group, one consumer selects 1 message in 10,000, and another
+ * slowly consumes all messages.
  */
 final class FilterConflictWorkload implements StressWorkload {
 

@@ -26,7 +26,10 @@ import picocli.CommandLine.Option;
 @Command(name = "loads", mixinStandardHelpOptions = true)
 public final class Loads implements Callable<Integer> {
 
-    /** JVM options for a third of the default heap, with the same generation ratio as in the start script. */
+    /**
+     * The JVM options that limit each broker to a third of its default heap. The young generation keeps the same share
+     * of the heap as in the start script.
+     */
     private static final String HEAP = "-Xms256m -Xmx256m -Xmn133m";
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);

@@ -21,7 +21,10 @@ final class ManySubscriptionsWorkload implements StressWorkload {
 
     private static final int SUBSCRIPTIONS = 100_000;
 
-    /** The number of subscriptions per client. The broker rejects clients with too many. */
+    /**
+     * The number of subscriptions that each test client declares. The load is spread over several clients because the
+     * broker rejects a client with too many subscriptions.
+     */
     private static final int PER_CLIENT = 4_000;
 
     private static final int REFUSED = 10_000;

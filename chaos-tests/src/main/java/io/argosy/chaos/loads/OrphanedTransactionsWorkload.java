@@ -4,14 +4,20 @@ import io.argosy.chaos.ProcessCluster;
 import io.argosy.client.Message;
 import java.util.concurrent.TimeUnit;
 
-/** A workload of 2,500 open transactions with 100 kB messages, with no producer available for status checks. */
+/**
+ * A stress workload that leaves 2,500 transactions open, each with a 100 kB message. No producer stays connected, so
+ * the broker cannot ask anyone whether to commit them.
+ */
 final class OrphanedTransactionsWorkload implements StressWorkload {
 
     private static final int TRANSACTIONS = 2_500;
     private static final int BODY_BYTES = 100_000;
     private static final int AT_ONCE = 64;
 
-    /** The duration of the workload. Status checks start after 6 s and repeat every 30 s. */
+    /**
+     * How long the transactions are left open. This covers several of the broker's attempts to ask a producer for their
+     * status, which start after 6 s and repeat every 30 s.
+     */
     private static final long SECONDS = 75;
 
     @Override

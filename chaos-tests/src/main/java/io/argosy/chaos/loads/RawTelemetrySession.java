@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A minimal client session with a single replica, which sends only its settings and heartbeats. */
+/**
+ * A minimal RocketMQ gRPC client, connected to one replica. It only declares its settings (client type and
+ * subscriptions) and sends heartbeats.
+ */
 final class RawTelemetrySession implements AutoCloseable {
 
     private static final Metadata.Key<String> CLIENT_ID =
@@ -48,12 +51,12 @@ final class RawTelemetrySession implements AutoCloseable {
         }
     }
 
-    /** Waits for the broker's response to the settings. */
+    /** Waits for the broker's response to the client settings that this session sent when it connected. */
     TelemetryCommand answer() throws Exception {
         return answer.get(30, TimeUnit.SECONDS);
     }
 
-    /** Returns the number of transaction status checks received so far. */
+    /** Returns how many times the broker has asked this client for the status of an open transaction. */
     int statusChecks() {
         return statusChecks.get();
     }

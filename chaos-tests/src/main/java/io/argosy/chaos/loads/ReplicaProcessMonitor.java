@@ -30,7 +30,7 @@ final class ReplicaProcessMonitor {
     private final long firstTerm;
     private long term;
 
-    /** Takes the first sample. The cluster must be running. */
+    /** Creates the monitor and reads each replica's initial memory use and Raft term. The cluster must be running. */
     ReplicaProcessMonitor(ProcessCluster cluster) throws IOException {
         this.cluster = cluster;
         heapBytes = new long[cluster.nodes()];
@@ -55,7 +55,7 @@ final class ReplicaProcessMonitor {
         return sum(CPU, cluster.metrics(replica)) / 1e9;
     }
 
-    /** Takes a sample and returns whether all replicas are still running. */
+    /** Reads each replica's current memory use and Raft term, and returns whether all replicas are still running. */
     boolean sample() throws IOException {
         for (int i = 0; i < processes.size(); i++) {
             OptionalLong resident = resident(processes.get(i));

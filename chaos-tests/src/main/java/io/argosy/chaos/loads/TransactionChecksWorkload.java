@@ -8,7 +8,10 @@ import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Settings;
 import java.util.concurrent.TimeUnit;
 
-/** A workload of 50,000 open transactions whose producer receives the status checks through a follower. */
+/**
+ * A stress workload that leaves 50,000 transactions open. The producer is connected to a follower, so the leader's
+ * requests for their status must all pass through that follower.
+ */
 final class TransactionChecksWorkload implements StressWorkload {
 
     private static final int TRANSACTIONS = 50_000;

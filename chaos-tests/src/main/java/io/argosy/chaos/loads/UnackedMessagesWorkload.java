@@ -18,7 +18,10 @@ final class UnackedMessagesWorkload implements StressWorkload {
     private static final int GROUPS = 6;
     private static final Duration HELD = Duration.ofMinutes(30);
 
-    /** The number of empty responses after which a consumer group is assumed to have reached its in-flight limit. */
+    /**
+     * The number of consecutive empty receive responses after which the test assumes that a consumer group has reached
+     * the broker's limit on unacknowledged messages.
+     */
     private static final int EMPTY_MAX = 3;
 
     @Override

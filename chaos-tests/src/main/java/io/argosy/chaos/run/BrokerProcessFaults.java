@@ -56,9 +56,9 @@ final class BrokerProcessFaults {
     });
 
     /**
-     * Suspends one follower while the other two replicas commit entries, and then simulates a power failure of the
-     * leader. The restarted leader must still have all those entries, because it alone supplies them to the suspended
-     * follower.
+     * Tests that committed entries survive a power failure. One follower is suspended while the other two replicas
+     * commit entries. Then the leader loses power and the up-to-date follower is suspended instead, so the restarted
+     * leader is the only source of those entries.
      */
     static final ChaosFault SPLIT_BRAIN = new ChaosFault(
             "one stands still, the leader loses its power, and those two go on without the third", POWER, context -> {

@@ -24,10 +24,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
-/** Starts and controls the client processes of a run. A killed process is replaced by one with a new number. */
+/**
+ * Starts and controls the client processes of a chaos run. Each process has a unique number, and a killed process is
+ * replaced by a new process with a new number.
+ */
 final class ChaosClientProcesses implements AutoCloseable {
 
-    /** The first client number. Lower numbers are reserved for producers in this process. */
+    /**
+     * The number that identifies the first client process. Lower numbers are reserved for producers that run inside the
+     * test runner's own JVM.
+     */
     static final int FIRST = 1;
 
     private static final long END_SECONDS = 60;
@@ -87,8 +93,8 @@ final class ChaosClientProcesses implements AutoCloseable {
         Set<ChaosConsumerGroup> groups = EnumSet.copyOf(work.groups);
         for (int i = 0; i < work.own; i++) {
             add(ClientLibrary.ARGOSY, work.rate / shares, groups);
-            // Only the first client seeks. Two seeking consumers with the same group name would make the report
-            // confusing.
+            // Only the first client process runs the consumer that seeks to random offsets. Two such consumers with the
+            // same group name would make the report confusing.
             groups = EnumSet.copyOf(groups);
             groups.remove(ChaosConsumerGroup.SEEKING);
         }
@@ -142,7 +148,8 @@ final class ChaosClientProcesses implements AutoCloseable {
     }
 
     /**
-     * Starts a client process, waits until it has created its history file, and registers that file with the observer.
+     * Starts a client process and waits until the process has created its history file, in which it records its events.
+     * Then starts tailing that file.
      */
     Process start(Class<?> main, ClientLibrary library, int number, List<String> options) {
         Path facts = file(number, ".facts");

@@ -15,14 +15,14 @@ final class ChaosFaultSchedule {
     private final Random random;
     private final List<ChaosFault> left = new ArrayList<>();
 
-    /** @param mixed whether to use a random order instead of the list order */
+    /** @param mixed whether to inject the faults in random order instead of the order of {@code possible} */
     ChaosFaultSchedule(List<ChaosFault> possible, long seed, boolean mixed) {
         this.mixed = mixed;
         this.possible = List.copyOf(possible);
         this.random = new Random(seed);
     }
 
-    /** Returns the number of faults in one round. */
+    /** Returns the number of distinct faults in this schedule. */
     int size() {
         return possible.size();
     }

@@ -15,7 +15,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** Writes a run's result, timeline, write gaps, faults and anomalies as a self-contained HTML page. */
+/**
+ * Writes the report of a chaos run as a self-contained HTML page: the result, throughput and latency charts, pauses in
+ * acknowledged sends, injected faults and violated guarantees.
+ */
 final class ChaosHtmlReport {
 
     private static final int WIDTH = 1200;
@@ -64,7 +67,7 @@ final class ChaosHtmlReport {
                 .replace("\"", "&quot;");
     }
 
-    /** Returns the table cells of the given numbers. */
+    /** Formats each number as an HTML table cell. */
     private static String cells(long... values) {
         return LongStream.of(values)
                 .mapToObj(value -> String.format(Locale.ROOT, "<td class=n>%,d</td>", value))

@@ -37,7 +37,8 @@ import java.util.concurrent.TimeUnit;
 final class ChaosRunExecutor {
 
     /**
-     * The timeout for the final deliveries. Retries and the reassignment of dead clients' queues take several seconds.
+     * How long the test waits at its end for outstanding messages to be delivered. Retries, and reassigning the queues
+     * of killed clients, take several seconds.
      */
     private static final Duration DELIVERY = Duration.ofMinutes(3);
 
@@ -45,15 +46,18 @@ final class ChaosRunExecutor {
     private static final Duration START = Duration.ofMinutes(5);
 
     /**
-     * The normal consumer lag, in seconds of traffic. Some messages are delayed, and some are queued behind a failed
-     * message.
+     * The consumer lag that the test regards as normal, in seconds of traffic. Some lag is expected, because some
+     * messages are delayed and others wait behind a failed message.
      */
     private static final long NORMAL_LAG_SECONDS = 8;
 
     /** The maximum time for a leader's response to reach a client on a busy machine. */
     static final long IN_FLIGHT_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** The delivery timeout for runs in which messages are expected to be missing. */
+    /**
+     * A shorter wait for outstanding deliveries. It is used when a bug was deliberately added to the broker, so that
+     * some messages are expected never to arrive.
+     */
     private static final Duration SHORT_DELIVERY = Duration.ofSeconds(20);
 
     /**
@@ -73,10 +77,11 @@ final class ChaosRunExecutor {
     private final ChaosScenario scenario;
     private final PrintStream out;
     private final List<InjectedFaultResult> struck = new ArrayList<>();
-    /** Supplies the current replica IDs, which faults can change. */
+    /** The IDs of the replicas currently in the Raft group. Some injected faults add or remove replicas. */
     private final ClusterMembers members;
     /**
-     * The description of a test failure that was found by a check other than the check of the clients' recorded events.
+     * The description of a test failure that this class found itself, such as replicas serving different messages.
+     * Violations in the clients' recorded events are reported separately.
      */
     private Optional<String> wrong = Optional.empty();
 
@@ -184,8 +189,8 @@ final class ChaosRunExecutor {
     }
 
     /**
-     * Makes each replica the leader in turn and compares the queue contents it serves. Equal logs are not enough,
-     * because each replica builds its own queue index.
+     * Makes each replica the leader in turn, reads all queues from it, and describes the first difference between
+     * replicas, if any. Comparing the Raft logs is not enough, because each replica builds its own queue index.
      */
     private Optional<String> difference(FinalQueueReader reading) {
         int first = members.get().stream().filter(cluster::leads).findFirst().orElse(0);
@@ -226,7 +231,7 @@ final class ChaosRunExecutor {
                 })) {
             throw new IllegalStateException("the clients did not begin to send");
         }
-        // Ignore a timeout here: consumer lag violates no guarantee.
+        // Give the consumers time to catch up, but continue even if they do not: consumer lag violates no guarantee.
         boolean unused =
                 PollingWaiter.waitUntil(SHORT_DELIVERY, () -> awaited(groups) < NORMAL_LAG_SECONDS * options.rate);
     }
@@ -276,19 +281,24 @@ final class ChaosRunExecutor {
                 != null;
     }
 
-    /** Waits for the outstanding deliveries. The final check reports those still missing after the timeout. */
+    /**
+     * Waits until consumers have received all outstanding messages, or until a timeout. Messages still missing then are
+     * reported later, when the recorded events are checked.
+     */
     private void awaitDeliveries(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
         Duration limit = options.patient ? DELIVERY : SHORT_DELIVERY;
         ChaosHistoryChecker history = observer.history();
         boolean unused = awaitBacklog(groups, limit);
         if (scenario.sorts().contains(ChaosMessageKind.HALF)) {
-            // Status checks resolve the transactions of producers that were killed.
+            // Killed producers leave transactions open. Wait until the broker has resolved them by asking other
+            // producers.
             boolean over = PollingWaiter.waitUntil(limit, () -> openTransactions() == 0);
             if (!over && options.patient) {
                 wrong = Optional.of("UNDECIDED transactions are left");
             }
         }
-        // Every message in the log must be delivered too, whatever outcome its producer saw.
+        // A message in the log must be delivered even if its producer never saw an acknowledgement, so read the queues
+        // to find such messages.
         reading.readNew();
         unused = awaitBacklog(groups, limit)
                 && PollingWaiter.waitUntil(
@@ -299,7 +309,8 @@ final class ChaosRunExecutor {
     }
 
     /**
-     * Waits until no delivery is outstanding. Gives up if the backlog does not shrink by a tenth within {@code limit}.
+     * Waits until consumers have received all outstanding messages. Gives up and returns false if the number of
+     * outstanding messages does not drop by a tenth within {@code limit}.
      */
     private boolean awaitBacklog(Set<ChaosConsumerGroup> groups, Duration limit) {
         long left = awaited(groups);

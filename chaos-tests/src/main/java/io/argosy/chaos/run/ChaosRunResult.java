@@ -31,8 +31,8 @@ record ChaosRunResult(
         boolean official) {
 
     /**
-     * The statistics of the longest times without a successful send, for one fault and one client library, in
-     * milliseconds.
+     * Statistics of write unavailability for one fault and one client library. Each injection of the fault contributes
+     * one sample: the longest time without a successful send, in milliseconds.
      */
     record WriteGapStats(int count, long p50, long p99, long max) {}
 
@@ -54,8 +54,8 @@ record ChaosRunResult(
     }
 
     /**
-     * Returns the statistics of the longest times without a successful send, by fault name, in order of first
-     * occurrence.
+     * Returns statistics of write unavailability (the longest time without a successful send) for each fault and client
+     * library. Faults are keyed by name, in the order in which they were first injected.
      */
     Map<String, Map<ClientLibrary, WriteGapStats>> gaps() {
         Map<String, Map<ClientLibrary, List<Long>>> all = new LinkedHashMap<>();

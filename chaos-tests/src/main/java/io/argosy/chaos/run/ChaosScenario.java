@@ -59,10 +59,16 @@ enum ChaosScenario {
     S13("message groups: consumers work long and die, messages are stuck, leaders die, a clock is wrong"),
     S14("message groups with official clients alone, Java and Node.js, while leaders are killed");
 
-    /** Settings for small segments, so that there are sealed segments to corrupt. */
+    /**
+     * Broker settings that make log segments small, so that the test soon has sealed (no longer written) segments to
+     * corrupt.
+     */
     private static final Map<String, String> SMALL_FILES = Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
 
-    /** Settings for a small log, so that it is trimmed and new replicas need a snapshot. */
+    /**
+     * Broker settings that limit the log to a small size, so that its start is soon deleted and new replicas must
+     * install a snapshot.
+     */
     private static final Map<String, String> SMALL_LOG =
             Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB", "ARGOSY_RAFT_MAX_BYTES", "64MiB");
 
@@ -153,7 +159,10 @@ enum ChaosScenario {
         return this == S2 || this == S8 || this == S13 || this == S14;
     }
 
-    /** Returns the extra fault-free time between faults, which lets the broker confirm which deliveries arrived. */
+    /**
+     * Returns the extra pause between two faults. The pause gives the broker time to confirm with consumers which of
+     * its deliveries arrived.
+     */
     long calmMillis() {
         return this == S13 || this == S14 ? 8_000 : 0;
     }
@@ -241,8 +250,9 @@ enum ChaosScenario {
     }
 
     /**
-     * Returns the step to run after all faults. The upgrade scenario (S9) ends by upgrading all replicas, because a
-     * leader that runs Argosy's first release waits three hours before it redelivers a message whose delivery was lost.
+     * Returns the step, if any, to run after all faults. The upgrade scenario (S9) ends by upgrading all replicas.
+     * Otherwise a leader on Argosy's first release would take three hours to redeliver a message that was lost on its
+     * way to a consumer.
      */
     Optional<ChaosFault> last(ProcessCluster now) {
         return this == S9

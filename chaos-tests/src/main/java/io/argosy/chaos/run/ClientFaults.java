@@ -15,8 +15,8 @@ final class ClientFaults {
             context -> context.clients().whilePaused(any(context), context::sustainFault));
 
     /**
-     * Suspends a client process for so long that the broker reassigns the client's queues and starts status checks for
-     * its open transactions.
+     * Suspends a client process and kills the leader meanwhile. The suspension is so long that the broker reassigns the
+     * client's queues and asks other producers about the client's open transactions.
      */
     static final ChaosFault ZOMBIE =
             new ChaosFault("a client stands still for 16 s, and the leader dies meanwhile", Kind.CLIENT, context -> {

@@ -17,10 +17,13 @@ import java.util.concurrent.CompletableFuture;
 /** Combinations of faults that have exposed bugs in other systems. */
 final class CompoundFaults {
 
-    /** The failover timeout, which is longer than an election takes on a busy machine. */
+    /** How long the test waits for a new leader. This is longer than an election takes on a busy machine. */
     private static final Duration FAILOVER = Duration.ofSeconds(10);
 
-    /** The redelivery timeout. Deliveries that were lost with the leader's connections are repeated after 30 s. */
+    /**
+     * How long the test waits for redeliveries after killing the leader. Messages that were on their way to consumers
+     * at that moment are redelivered after 30 s.
+     */
     private static final Duration AGAIN = Duration.ofSeconds(60);
 
     private static final long UNCOMMITTED_MILLIS = 300;
@@ -38,7 +41,8 @@ final class CompoundFaults {
                 context.clients().setPaused(true);
                 try {
                     context.cluster().kill(leader);
-                    // Reset the connections to discard the blocked bytes.
+                    // Reset the connections between replicas, so that the proxies drop the bytes that they held back
+                    // from the killed leader.
                     int unused = context.links().resetPeers();
                     ways.forEach(Direction::heal);
                     if (!PollingWaiter.waitUntil(
@@ -59,13 +63,17 @@ final class CompoundFaults {
                 context.cluster().restart(leader);
             });
 
-    /** Empties the disks of a majority. The Raft group must not accept writes without its earlier data. */
+    /**
+     * Restarts the cluster with empty disks on a majority of the replicas. The Raft group must not accept any write
+     * while that data is missing.
+     */
     static final ChaosFault MAJORITY_WIPED =
             new ChaosFault("two of three disks are empty after a loss of power", Kind.BEYOND, context -> {
                 List<Integer> lost = context.followers(context.leader());
                 context.cluster().script("kill", "all");
                 lost.forEach(replica -> move(context.cluster().replicaFolder(replica), "", ".aside"));
-                // Start the replicas in the background: they never become ready, so the script blocks.
+                // Run the restart script in the background. It waits for the replica to become ready, which cannot
+                // happen while most disks are empty.
                 List<CompletableFuture<?>> starts = new ArrayList<>();
                 for (int replica : context.members()) {
                     starts.add(CompletableFuture.supplyAsync(
@@ -112,8 +120,8 @@ final class CompoundFaults {
     private CompoundFaults() {}
 
     /**
-     * Checks that no message sent after the loss of the majority is acknowledged. Earlier sends may still be
-     * acknowledged.
+     * Checks that the cluster acknowledges no message that is sent from now on. Called while a majority of the replicas
+     * is unavailable. Sends that started earlier may still be acknowledged.
      */
     private static void requireNoAcks(FaultInjectionContext context) {
         long beganMillis = context.observer().history().millis(System.nanoTime());

@@ -20,10 +20,16 @@ final class DiskAndClockFaults {
     private static final long SLOW_MILLIS = 50;
     private static final long HOUR_MILLIS = 3_600_000;
 
-    /** The duration of a clock fault. It must exceed the 30 s during which replicas ignore a clock jump. */
+    /**
+     * How long a broker's clock is kept wrong. Replicas ignore a clock jump for its first 30 s, so the fault must last
+     * longer than that.
+     */
     private static final long WRONG_MILLIS = 35_000;
 
-    /** The file position to corrupt, which is after the segment header and within the first entries. */
+    /**
+     * The byte position in a log segment at which the test flips a bit. It lies past the segment header, within the
+     * segment's first entries.
+     */
     private static final long FIRST_ENTRIES = 20_000;
 
     static final ChaosFault HANG_DISK = new ChaosFault("no fsync returns on the leader", Kind.DISK, context -> {
@@ -59,7 +65,10 @@ final class DiskAndClockFaults {
     static final ChaosFault CLOCK_AHEAD = new ChaosFault(
             "the leader's clock is an hour ahead", Kind.CLOCK, context -> shiftClock(context, HOUR_MILLIS));
 
-    /** Shifts a follower's clock and kills the leader. Either of the two remaining replicas may be elected. */
+    /**
+     * Sets a follower's clock a day ahead and kills the leader. The new leader may be either the follower with the
+     * wrong clock or the other follower.
+     */
     static final ChaosFault CLOCK_OF_FOLLOWER =
             new ChaosFault("a follower's clock is a day ahead, and the leader dies", Kind.CLOCK, context -> {
                 int leader = context.leader();

@@ -36,7 +36,10 @@ record FaultInjectionContext(
 
     private static final Duration ELECTION = Duration.ofSeconds(10);
 
-    /** Returns whether the message has been delivered to the {@link ChaosConsumerGroup#STUCK} consumer group. */
+    /**
+     * Returns whether the message has been delivered to the consumer group that hangs or crashes on poison messages
+     * ({@link ChaosConsumerGroup#STUCK}).
+     */
     boolean wasDelivered(long id) {
         observer.catchUp();
         return observer.history().wasDelivered(ChaosConsumerGroup.STUCK, id);
@@ -76,7 +79,9 @@ record FaultInjectionContext(
         return followers(leader()).get(0);
     }
 
-    /** Allocates an ID for a new replica and creates its proxies. */
+    /**
+     * Allocates an ID for a new replica, and creates the fault-injecting TCP proxies for the replica's network links.
+     */
     int newReplica() {
         int replica = membership.newId();
         links.add(replica);

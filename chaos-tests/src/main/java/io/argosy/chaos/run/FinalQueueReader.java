@@ -20,7 +20,10 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
-/** Reads the contents of all queues at the end of a run and adds them to the history. */
+/**
+ * Reads all queues at the end of a chaos run and reports each stored message to the history checker, which compares
+ * them with what clients sent and received.
+ */
 final class FinalQueueReader implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofSeconds(5);
@@ -50,7 +53,10 @@ final class FinalQueueReader implements AutoCloseable {
         this.reader = client.pullConsumer("chaos-checker").build();
     }
 
-    /** Reads all queues of the permanent topics, continuing where the previous call stopped. */
+    /**
+     * Reads the messages added since the previous call from all test topics except the temporary ones, and reports them
+     * to the history checker.
+     */
     void readNew() {
         for (ChaosTopic topic : ChaosTopic.values()) {
             for (QueueRef queue : client.queues(topic.title())) {
@@ -66,11 +72,15 @@ final class FinalQueueReader implements AutoCloseable {
     }
 
     /**
-     * The offset range and content hash of a queue as served by the current leader. All replicas must serve the same.
+     * The offset range and content hash of a queue, as read from the current leader. The values must be the same
+     * whichever replica is the leader.
      */
     record QueueDigest(long begin, long end, long hash) {}
 
-    /** Hashes all queues of the permanent topics, up to the offsets that {@link #readNew} reached. */
+    /**
+     * Reads the test topics from the current leader and returns a hash of each queue, so that replicas can be compared.
+     * Each hash covers the messages up to the offset that {@link #readNew} reached.
+     */
     Map<QueueRef, QueueDigest> served(String endpoints) {
         Map<QueueRef, QueueDigest> served = new HashMap<>();
         // Use a new client, because an existing one would keep reading from the previous leader for a few seconds.
@@ -90,7 +100,9 @@ final class FinalQueueReader implements AutoCloseable {
         return served;
     }
 
-    /** Returns a callback that records each message as found in the given queue. */
+    /**
+     * Returns a callback that tells the history checker that a message is stored in the queue numbered {@code place}.
+     */
     static Consumer<ReceivedMessage> found(int place, ChaosHistoryChecker history) {
         return message -> {
             OptionalLong id = TestMessageBody.id(message.body());
@@ -123,14 +135,20 @@ final class FinalQueueReader implements AutoCloseable {
         }
     }
 
-    /** Returns the number of result messages that {@link ChaosConsumerGroup#PROCESSING} has sent. */
+    /**
+     * Returns the number of messages in the output topic of the {@link ChaosConsumerGroup#PROCESSING} consumer group,
+     * which sends one for each message that it processes.
+     */
     long countResults() {
         return queuesOf(ChaosConsumerGroup.RESULTS).stream()
                 .mapToLong(reader::endOffset)
                 .sum();
     }
 
-    /** Adds all result messages to the history. Call this only once. Returns false if retention has deleted some. */
+    /**
+     * Reads the output topic of the consume-and-send consumers, and records each message there as a delivery to those
+     * consumers. Call this only once. Returns false if retention has deleted part of that topic.
+     */
     boolean results() {
         boolean whole = true;
         for (QueueRef queue : queuesOf(ChaosConsumerGroup.RESULTS)) {
@@ -149,7 +167,8 @@ final class FinalQueueReader implements AutoCloseable {
     private List<QueueRef> queuesOf(String topic) {
         try {
             List<QueueRef> queues = client.queues(topic);
-            // A topic that would be auto-created has a route but no offsets, so this call throws for it.
+            // With topic auto-creation, even a topic that does not exist yet has queues in its route. Reading an offset
+            // throws for such a topic.
             long unused = reader.beginningOffset(queues.get(0));
             return queues;
         } catch (ArgosyException.Refused unknown) {
@@ -157,14 +176,20 @@ final class FinalQueueReader implements AutoCloseable {
         }
     }
 
-    /** Returns the number of dead-letter messages of {@link ChaosConsumerGroup#REFUSING}. */
+    /**
+     * Returns the size of the dead-letter queue of the consumer group that rejects every message
+     * ({@link ChaosConsumerGroup#REFUSING}).
+     */
     long countDeadLetters() {
         return queuesOf(DLQ_PREFIX + ChaosConsumerGroup.REFUSING.title()).stream()
                 .mapToLong(reader::endOffset)
                 .sum();
     }
 
-    /** Adds all dead-letter messages to the history. Call this only once. */
+    /**
+     * Reads the dead-letter queues of all consumer groups and reports their messages to the history checker. Call this
+     * only once.
+     */
     void readDeadLetters() {
         for (ChaosConsumerGroup group : ChaosConsumerGroup.values()) {
             for (QueueRef queue : queuesOf(DLQ_PREFIX + group.title())) {
@@ -173,7 +198,10 @@ final class FinalQueueReader implements AutoCloseable {
         }
     }
 
-    /** Reads the queue to its end, and adds a fact to the history for each intact message. */
+    /**
+     * Reads the queue to its end. For each message with an intact body, passes the event that {@code fact} creates to
+     * the history checker.
+     */
     private void addFacts(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
         LongConsumer add = id -> history.add(fact.apply(id));
         toEnd(reader, queue, from, message -> TestMessageBody.id(message.body()).ifPresent(add));

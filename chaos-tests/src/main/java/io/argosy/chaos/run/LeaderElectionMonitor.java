@@ -7,8 +7,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Records every leader election in the history, including those caused by machine load rather than by an injected
- * fault.
+ * Reports every leader election to the history checker, which tolerates redeliveries around an election. This includes
+ * elections caused by machine load rather than by an injected fault.
  */
 final class LeaderElectionMonitor implements AutoCloseable {
 

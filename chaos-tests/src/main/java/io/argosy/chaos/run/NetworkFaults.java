@@ -39,7 +39,8 @@ final class NetworkFaults {
         List<Integer> followers = context.followers(context.leader());
         int one = followers.get(0);
         int other = followers.get(1);
-        // Followers rarely talk to each other, so do not require that any bytes were blocked.
+        // Unlike other network faults, this one does not fail the test if it blocks no bytes, because followers rarely
+        // talk to each other.
         List<Direction> ways =
                 both(context.links().between(one, other), context.links().between(other, one));
         ways.forEach(Direction::hold);

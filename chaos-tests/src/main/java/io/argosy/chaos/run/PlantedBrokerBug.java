@@ -27,12 +27,14 @@ record PlantedBrokerBug(
         String from,
         String to) {
 
-    /** Parses {@code faults.txt}, whose header describes the format. */
+    /**
+     * Returns all deliberate broker bugs defined in {@code faults.txt}. The header of that file describes its format.
+     */
     static List<PlantedBrokerBug> all(Path home) throws IOException {
         List<PlantedBrokerBug> all = new ArrayList<>();
         List<String> lines = Files.readAllLines(home.resolve("chaos-tests/src/main/planted/faults.txt"));
         String[] entries = String.join("\n", lines).split("(?m)^== ", -1);
-        // The text before the first entry describes the format.
+        // Skip element 0, which is the file's header comment and not a bug definition.
         for (int i = 1; i < entries.length; i++) {
             String entry = entries[i];
             String[] head = entry.lines().findFirst().orElseThrow().split(" \\| ", -1);
@@ -59,7 +61,10 @@ record PlantedBrokerBug(
         return String.join(", ", all(home).stream().map(PlantedBrokerBug::name).toList());
     }
 
-    /** Returns the lines of an entry that start with the marker, without the marker. */
+    /**
+     * Returns the lines of one {@code faults.txt} entry that start with the prefix {@code marker}, with that prefix
+     * removed.
+     */
     private static String marked(String entry, String marker) {
         return entry.lines()
                 .filter(line -> line.startsWith(marker))

@@ -26,8 +26,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Faults in which a poison message blocks its message group. The messages behind it must eventually be delivered and
- * must not be dead-lettered. The final check reports any that are missing.
+ * Faults in which a poison message, which hangs or crashes its consumer, blocks a FIFO message group. The messages
+ * behind it must eventually be delivered and must not be dead-lettered. Missing messages are reported at the end of the
+ * chaos run.
  */
 final class PoisonMessageFaults {
 
@@ -35,7 +36,8 @@ final class PoisonMessageFaults {
     private static final int DEATHS_MAX = 8;
 
     /**
-     * The timeout for the message group to resume. The broker drops a dead consumer after 12 s and retries after 1 s.
+     * How long the test waits for the messages behind a poison message to be delivered. The broker notices a dead
+     * consumer after 12 s, and redelivers its message 1 s later.
      */
     private static final Duration RESUME_TIMEOUT = Duration.ofSeconds(60);
 
@@ -44,7 +46,8 @@ final class PoisonMessageFaults {
                 BlockedGroup line = send(context);
                 try (ConsumerProcess consumer = new ConsumerProcess(context, line, ConsumerType.PUSH, false)) {
                     PollingWaiter.await("the consumer has the message", () -> context.wasDelivered(line.stuck));
-                    // Record the delivery as failed, because the move revokes it.
+                    // Moving the message to the dead-letter queue takes it away from the consumer, so record the
+                    // delivery as failed.
                     HistoryEvent failed = HistoryEvent.failed(ChaosConsumerGroup.STUCK, line.stuck, System.nanoTime());
                     context.observer().history().add(failed.by(consumer.number));
                     ReceivedMessage message = find(context, line.stuck);
@@ -135,7 +138,10 @@ final class PoisonMessageFaults {
         }
     }
 
-    /** A consumer process that runs for the duration of the fault. */
+    /**
+     * A child process with a consumer that hangs or crashes on the poison message. Closing this object stops the
+     * process.
+     */
     private static final class ConsumerProcess implements AutoCloseable {
 
         private final FaultInjectionContext context;

@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 final class RaftGroupFaults {
 
     static final ChaosFault TRANSFER = new ChaosFault("leadership is handed over", Kind.TRANSFER, arena -> {
-        // On a busy machine, the chosen follower may have been elected in the meantime. In that case, pick another.
+        // On a busy machine, the follower chosen as transfer target may win an election before the transfer starts. In
+        // that case, retry with another follower.
         PollingWaiter.await("a follower takes over on demand", () -> {
             String to = Integer.toString(arena.follower());
             ScriptResult result = arena.cluster().argosyResult("raft", "transfer", "--timeout", "60s", "--to", to);
@@ -81,7 +82,10 @@ final class RaftGroupFaults {
         arena.membership().add(added);
     }
 
-    /** Returns a rolling restart into another release, followers first. */
+    /**
+     * Returns a fault that restarts the replicas one at a time, followers first, with the broker release that
+     * {@code startsThem} launches.
+     */
     static ChaosFault rollingRestart(String name, ProcessCluster startsThem) {
         return new ChaosFault(name, Kind.VERSION, arena -> {
             int leader = arena.leader();

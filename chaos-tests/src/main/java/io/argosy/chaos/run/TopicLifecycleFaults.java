@@ -22,7 +22,10 @@ final class TopicLifecycleFaults {
 
     private int number;
 
-    /** Returns the fault. It reuses one topic name, to check that a recreated topic contains no old messages. */
+    /**
+     * Returns a fault that creates a topic, kills the leader, and then reads and deletes the topic. The topic name is
+     * the same every time, to check that a recreated topic contains no old messages.
+     */
     ChaosFault createAndDelete() {
         return new ChaosFault(
                 "a topic is created, the leader killed, the topic read and deleted", Kind.TOPIC, this::run);
@@ -44,7 +47,10 @@ final class TopicLifecycleFaults {
         context.cluster().argosy("topic", "delete", TOPIC, "--yes");
     }
 
-    /** Sends messages as producer 0, a number that no client process has. */
+    /**
+     * Sends a series of messages and records their outcomes. Their IDs use producer number 0, so they cannot collide
+     * with the IDs of any client process.
+     */
     private void send(Producer producer, ChaosHistoryChecker history, int place, int from) {
         for (int i = from; i < from + MESSAGES; i++) {
             long id = (long) number * 2 * MESSAGES + i;

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends a push consumer's acknowledgements and negative acknowledgements, and retries each until the broker confirms
- * it. The message's lease is renewed until then. Acknowledgements that arrive while a request is in flight share the
- * next request. The state is synchronized, because both listener threads and network threads access it.
+ * it. Until then the consumer keeps renewing the message's lease, so that the message is not redelivered.
+ * Acknowledgements that arrive while a request is in flight are batched into the next request. Thread-safe: listener
+ * threads and network threads both call this class.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 final class AckSender {
@@ -75,9 +76,9 @@ final class AckSender {
     }
 
     /**
-     * Negatively acknowledges a message, so that it is redelivered after the delay.
+     * Negatively acknowledges a message, so that the broker redelivers it after the delay.
      *
-     * @param why the failure text for {@link ReceiveAndAckRpcs#changeInvisible(MessageHandle, Duration, String)}
+     * @param why a description of the processing failure, which is sent to the broker
      */
     void nack(Lease lease, Duration delay, String why) {
         callWithRetry(() -> calls.changeInvisible(lease.handle, delay, why), () -> leases.release(lease));
@@ -145,7 +146,10 @@ final class AckSender {
         });
     }
 
-    /** Returns whether the failure means that the lease has ended, so that a retry is pointless. */
+    /**
+     * Returns whether an acknowledgement failed because the consumer no longer holds the message's lease, or because
+     * the topic is gone. Retrying is pointless in both cases.
+     */
     private static boolean isLeaseEnded(Throwable failure) {
         return failure instanceof CallFailure known
                 && (known.code() == Code.INVALID_RECEIPT_HANDLE_VALUE || known.code() == Code.TOPIC_NOT_FOUND_VALUE);

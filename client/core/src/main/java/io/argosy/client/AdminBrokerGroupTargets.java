@@ -21,13 +21,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * The broker groups that an {@link ArgosyAdmin} manages, and blocking requests to them.
+ * Selects the broker groups (Raft groups) on which an {@link ArgosyAdmin} operates, and sends blocking admin requests
+ * to them.
  *
- * @param named the names of the broker groups; empty for all
+ * @param named the names of the selected broker groups; empty selects all
  */
 record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
 
-    /** A snapshot of the broker groups. */
+    /** The selected broker groups and their availability, as reported by the cluster at one point in time. */
     record Cluster(List<Group> groups) {
 
         List<String> all() {
@@ -38,7 +39,11 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
             return BrokerGroupChooser.names(BrokerGroupChooser.up(groups));
         }
 
-        /** @param consequence why the operation cannot continue without the broker groups that are down */
+        /**
+         * Throws if any of the selected broker groups is down.
+         *
+         * @param consequence text for the error message, explaining why the operation needs every broker group
+         */
         void requireAll(String consequence) {
             List<String> down = new ArrayList<>(all());
             down.removeAll(up());
@@ -65,7 +70,10 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
                 .toList());
     }
 
-    /** Returns all broker groups. Fails immediately if one is down, because a request to it would only time out. */
+    /**
+     * Returns the names of all selected broker groups. Throws immediately if any of them is down, because a request to
+     * that group would only time out.
+     */
     List<String> brokerGroups() {
         Cluster cluster = cluster();
         cluster.requireAll("this operation needs a response from every broker group");
@@ -76,7 +84,11 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
         return ArgosyClient.await(calls.ask(brokerGroup, method, request, what));
     }
 
-    /** @param what the operation for error messages, such as "listing topics" */
+    /**
+     * Returns a blocking admin client for one broker group.
+     *
+     * @param what a description of the operation for error messages, such as "listing topics"
+     */
     BrokerGroupAdmin at(String brokerGroup, String what) {
         return new BrokerGroupAdmin() {
             @Override
@@ -87,8 +99,9 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
     }
 
     /**
-     * Sends a request to the broker groups in parallel, and returns the successful responses in the same order. Omits
-     * responses that say "not found" or "already exists".
+     * Sends a request to each of the given broker groups in parallel. Returns the successful responses by broker group
+     * name, in the order of {@code brokerGroups}. A broker group that responds "not found" or "already exists" is left
+     * out.
      */
     <Q, R extends Message> Map<String, R> askEach(
             Collection<String> brokerGroups, MethodDescriptor<Q, R> method, Function<String, Q> request, String what) {

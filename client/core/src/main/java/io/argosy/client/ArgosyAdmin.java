@@ -37,13 +37,19 @@ public final class ArgosyAdmin {
         this.scope = scope;
     }
 
-    /** Returns an instance that retries each request for this time instead of 30 s. A method sends several requests. */
+    /**
+     * Returns a copy of this admin client that retries each request for the given time instead of the default 30 s. One
+     * method call can send several requests, so it can take longer than this timeout.
+     */
     public ArgosyAdmin withTimeout(Duration timeout) {
         return new ArgosyAdmin(new AdminBrokerGroupTargets(
                 scope.calls().withTimeout(ArgumentChecks.positive(timeout, "timeout")), scope.named()));
     }
 
-    /** Returns an instance limited to these broker groups, to place a topic or to work while another one is down. */
+    /**
+     * Returns a copy of this admin client that operates only on the named broker groups. Use it to choose where a topic
+     * is created, or to keep working while another broker group is down.
+     */
     public ArgosyAdmin inBrokerGroups(String... names) {
         if (names.length == 0) {
             throw new IllegalArgumentException("name at least one broker group");
@@ -53,13 +59,14 @@ public final class ArgosyAdmin {
 
     // --- topics
 
-    /** As {@link #createTopic(String, TopicOptions)}, with the cluster's defaults. */
+    /** Creates a topic with the cluster's default settings. See {@link #createTopic(String, TopicOptions)}. */
     public boolean createTopic(String name) {
         return createTopic(name, new TopicOptions());
     }
 
     /**
-     * Creates a topic in one broker group. Topics are distributed evenly. Clients can use the topic immediately.
+     * Creates a topic in one broker group, chosen so that topics are spread evenly over the broker groups. Clients can
+     * use the topic immediately.
      *
      * @return false if the topic already exists, in which case it is not changed; also false if an earlier attempt
      *     created it and the response was lost
@@ -158,20 +165,29 @@ public final class ArgosyAdmin {
                 .seek(seek(group, topic).setEarliest(true).build());
     }
 
-    /** As {@link #seekToBeginning}, after the last message. */
+    /**
+     * Resets a consumer group's offsets to the end of each queue of the topic, skipping all unread messages. Otherwise
+     * behaves like {@link #seekToBeginning}.
+     */
     public Sought seekToEnd(String group, String topic) {
         return new ConsumerGroupAdmin(scope)
                 .seek(seek(group, topic).setEarliest(false).build());
     }
 
-    /** As {@link #seekToBeginning}, at the first message that was stored at or after the time. */
+    /**
+     * Resets a consumer group's offsets to the first message that was stored at or after the given time. Otherwise
+     * behaves like {@link #seekToBeginning}.
+     */
     public Sought seekToTime(String group, String topic, Instant time) {
         long millis = time.isBefore(Instant.EPOCH) ? 0 : time.toEpochMilli();
         return new ConsumerGroupAdmin(scope)
                 .seek(seek(group, topic).setTimeMillis(millis).build());
     }
 
-    /** As {@link #seekToBeginning}, at an offset of one queue. */
+    /**
+     * Resets a consumer group's offset in one queue to the given offset. Otherwise behaves like
+     * {@link #seekToBeginning}.
+     */
     public Sought seek(String group, QueueRef queue, long offset) {
         return new ConsumerGroupAdmin(inBrokerGroups(queue.group()).scope)
                 .seek(seek(group, queue.topic())
@@ -186,40 +202,50 @@ public final class ArgosyAdmin {
 
     // --- dead letters
 
-    /** As {@link #deadLetters(String, Filter, int)}, without a filter. */
+    /**
+     * Returns up to {@code max} of a consumer group's oldest dead-letter messages, without filtering. See
+     * {@link #deadLetters(String, Filter, int)}.
+     */
     public List<ReceivedMessage> deadLetters(String group, int max) {
         return deadLetters(group, Filter.ALL, max);
     }
 
     /**
-     * Returns the oldest dead-letter messages of a consumer group that have not been redriven, and removes none.
-     * Properties such as {@code DLQ_FAILURE} and {@code DLQ_ORIGIN_TOPIC} describe each failure.
+     * Returns a consumer group's oldest dead-letter messages that match the filter, without removing them. Messages
+     * that were already redriven (sent back to their topic) are left out. Message properties such as
+     * {@code DLQ_FAILURE} and {@code DLQ_ORIGIN_TOPIC} describe each failure.
      *
-     * @param max from 1 to 10,000
+     * @param max the maximum number of messages to return, from 1 to 10,000
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public List<ReceivedMessage> deadLetters(String group, Filter filter, int max) {
         return new DeadLetterAdmin(scope, group, filter).oldest(ArgumentChecks.within(max, 1, 10_000, "max"));
     }
 
-    /** As {@link #redrive(String, Filter)}, without a filter. */
+    /**
+     * Sends all dead-letter messages of a consumer group back to their original topics. See {@link #redrive(String,
+     * Filter)}.
+     */
     public long redrive(String group) {
         return redrive(group, Filter.ALL);
     }
 
     /**
-     * Redrives dead-letter messages to their original topics. Each message is redriven once, and message groups keep
-     * their order. All consumer groups of those topics receive the messages; {@link #redriveToGroup(String, Filter)}
-     * avoids that.
+     * Sends a consumer group's dead-letter messages that match the filter back to their original topics. Each message
+     * is sent back once, and FIFO message groups keep their order. Every consumer group of those topics receives the
+     * messages; to reach only this group, use {@link #redriveToGroup(String, Filter)}.
      *
-     * @return the number of redriven messages; too low if a response was lost
+     * @return the number of messages sent back, which is too low if a broker's response was lost
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public long redrive(String group, Filter filter) {
         return new DeadLetterAdmin(scope, group, filter).redrive(false);
     }
 
-    /** As {@link #redriveToGroup(String, Filter)}, for all dead-letter messages of the group. */
+    /**
+     * Redelivers all dead-letter messages of a consumer group to that group only. See {@link #redriveToGroup(String,
+     * Filter)}.
+     */
     public long redriveToGroup(String group) {
         return redriveToGroup(group, Filter.ALL);
     }

@@ -119,7 +119,10 @@ public final class ArgosyClient implements AutoCloseable {
                 settings.requestTimeout().multipliedBy(settings.accessPoints().size()));
     }
 
-    /** Like {@link #describeCluster()}, with a total timeout that is divided among the servers that are tried. */
+    /**
+     * Returns the cluster's replicas and leaders, like {@link #describeCluster()}. The timeout covers the whole call,
+     * and is divided among the servers that the client tries.
+     */
     public ClusterDescription describeCluster(Duration timeout) {
         return ClusterDescription.of(await(link.describeCluster(timeout)));
     }
@@ -156,7 +159,7 @@ public final class ArgosyClient implements AutoCloseable {
                 .sum();
     }
 
-    /** Returns the number of messages cached by all push consumers of this client. */
+    /** Returns the number of messages that this client's push consumers have received and not finished processing. */
     long cachedMessages() {
         return open.stream()
                 .mapToLong(each -> each instanceof PushConsumer consumer ? consumer.cachedMessages() : 0)
@@ -175,18 +178,25 @@ public final class ArgosyClient implements AutoCloseable {
     }
 
     /**
-     * Returns a random, non-negative starting point for queue selection, which is fixed for the life of this client.
+     * Returns a random, non-negative number that determines which queue of a topic this client uses first. The number
+     * is fixed for the life of the client.
      */
     int firstQueue() {
         return firstQueue;
     }
 
-    /** Returns a new identity. Servers see each producer and consumer as a separate client. */
+    /**
+     * Returns a request signer with a new client ID. Each producer and consumer gets its own ID, so servers see each as
+     * a separate client.
+     */
     RequestHeaderSigner newIdentity() {
         return new RequestHeaderSigner(idPrefix + idSequence.incrementAndGet(), settings);
     }
 
-    /** Like {@link #newIdentity}, for a consumer that processes all messages of a response concurrently. */
+    /**
+     * Returns a request signer with a new client ID, like {@link #newIdentity}. Its requests also tell the broker that
+     * the consumer processes the messages of a response concurrently.
+     */
     RequestHeaderSigner newConcurrentIdentity() {
         return RequestHeaderSigner.concurrent(idPrefix + idSequence.incrementAndGet(), settings);
     }
@@ -290,8 +300,8 @@ public final class ArgosyClient implements AutoCloseable {
         }
 
         /**
-         * Sets the timeout of one attempt on one server. The default is 3 s. Servers hold requests for up to 2.5 s
-         * during a leader election, so a timeout below that makes attempts fail during elections.
+         * Sets the timeout for a single request to a single server. The default is 3 s. During a leader election,
+         * servers delay their responses for up to 2.5 s, so a shorter timeout makes requests fail during elections.
          */
         public Builder requestTimeout(Duration timeout) {
             requestTimeout = ArgumentChecks.positive(timeout, "requestTimeout");

@@ -173,7 +173,10 @@ public class ArgosyException extends RuntimeException {
         return cause instanceof RuntimeException runtime ? runtime : new IllegalStateException(cause);
     }
 
-    /** Returns a copy with the current caller's stack trace, because one failure can be reported to many sends. */
+    /**
+     * Returns a copy of this exception with the current thread's stack trace. One exception can fail many sends, and
+     * each caller should see its own stack trace.
+     */
     ArgosyException copy() {
         return new ArgosyException(getMessage(), code, retryable);
     }

@@ -31,15 +31,22 @@ import java.util.function.Function;
  */
 public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
 
-    /** The maximum number of timers of each kind. Topic names may be external input, and unknown topics count too. */
+    /**
+     * The maximum number of Micrometer timers for sends, and separately for listener calls. Timers are created per
+     * topic name, even for topics that do not exist, so names from external input could otherwise create any number of
+     * them.
+     */
     static final int TIMERS_MAX = 1_000;
 
-    /** The topic tag used once the timer limit is reached. It is not a valid topic name. */
+    /**
+     * The value of the {@code topic} tag under which further topics are reported once {@code TIMERS_MAX} timers exist.
+     * It is not a valid topic name, so it cannot collide with a real topic.
+     */
     private static final String OTHER_TOPICS = "(other)";
 
     private final ArgosyClient client;
     private final Tags tags;
-    /** Guarded by this object. */
+    /** The meters of each registry to which the metrics are reported. Guarded by {@code this}. */
     private final List<Binding> bindings = new ArrayList<>();
 
     /** Creates the metrics of a client, without additional tags. */
@@ -96,10 +103,10 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
         return failure instanceof ArgosyException.Closed ? "closed" : "interrupted";
     }
 
-    /** The tags of one timer. The consumer group is empty for sends. */
+    /** The tag values that identify one Micrometer timer. For a timer that measures sends, {@code group} is empty. */
     private record Key(String group, String topic, String outcome) {}
 
-    /** The meters in one registry. */
+    /** The gauges and timers that this client reports to one Micrometer registry. */
     private final class Binding implements MetricsObservers.Observer {
         private final MeterRegistry registry;
         private final List<Meter> gauges;

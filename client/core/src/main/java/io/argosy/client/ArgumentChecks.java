@@ -10,12 +10,15 @@ final class ArgumentChecks {
 
     private ArgumentChecks() {}
 
-    /** Rejects an invalid topic name early. A background task could only log the server's error on every retry. */
+    /**
+     * Returns the topic name, or throws if it is invalid. Checking in the client gives the caller an exception;
+     * otherwise a background task would only log the server's rejection on every retry.
+     */
     static String topic(String name) {
         return legal(name, ResourceNames.topicProblem(name), Code.ILLEGAL_TOPIC);
     }
 
-    /** Like {@link #topic}, for a consumer group name. */
+    /** Returns the consumer group name, or throws if it is invalid. */
     static String group(String name) {
         return legal(name, ResourceNames.groupProblem(name), Code.ILLEGAL_CONSUMER_GROUP);
     }

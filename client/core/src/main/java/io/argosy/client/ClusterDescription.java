@@ -18,13 +18,14 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
         refused = List.copyOf(refused);
     }
 
-    /** Creates the description of a cluster without rejected processes. */
+    /** Creates the description of a cluster in which the name server has rejected no broker's registration. */
     public ClusterDescription(List<Group> groups) {
         this(groups, List.of());
     }
 
     /**
-     * A process whose registration the name server rejects.
+     * A broker process whose registration the name server rejects, because another process has registered under the
+     * same name.
      *
      * @param reason the cause of the rejection and how to fix it
      */
@@ -44,7 +45,10 @@ public record ClusterDescription(List<Group> groups, List<Refused> refused) {
             replicas = List.copyOf(replicas);
         }
 
-        /** Creates the description of a broker group that is not being drained. */
+        /**
+         * Creates the description of a broker group in normal operation, meaning one that is not being drained for
+         * removal.
+         */
         public Group(String name, String uuid, long term, Optional<Integer> leaderId, List<Replica> replicas) {
             this(name, uuid, term, leaderId, replicas, false);
         }

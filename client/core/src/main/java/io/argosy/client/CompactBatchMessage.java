@@ -36,9 +36,9 @@ final class CompactBatchMessage extends ReceivedMessage {
     record SharedBatchData(CompactBatch batch, ByteBuffer bodies, QueueRef queue, long timestampMillis) {}
 
     /**
-     * Copies the message's positions from the cursor.
+     * Creates a message that refers to its bytes in the batch's buffer, without copying those bytes.
      *
-     * @param at a cursor positioned on the message
+     * @param at a cursor that points at this message within the batch
      */
     CompactBatchMessage(SharedBatchData shared, long queueOffset, CompactBatchCursor at) {
         super(shared.queue, queueOffset);
@@ -109,7 +109,10 @@ final class CompactBatchMessage extends ReceivedMessage {
         return new UncheckedIOException("message at " + queueOffset() + " of " + queue() + " is malformed", cause);
     }
 
-    /** Always empty, because brokers deliver batches that have message groups as individual messages. */
+    /**
+     * Always returns empty. If a batch contains messages with a message group, the broker delivers them individually
+     * and not as a batch.
+     */
     @Override
     public Optional<String> messageGroup() {
         return Optional.empty();

@@ -43,7 +43,10 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
         change(cluster, places, request);
     }
 
-    /** Broker groups that are down copy the change when they return. */
+    /**
+     * Applies a consumer group's new settings in all broker groups that are up. Broker groups that are down copy the
+     * settings from the others when they return.
+     */
     private void change(
             AdminBrokerGroupTargets.Cluster cluster,
             Map<String, DescribeGroupResponse> places,
@@ -64,7 +67,12 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
         }
     }
 
-    /** @param places the broker groups that have the consumer group; the others create it */
+    /**
+     * Sends a consumer group's settings to the given broker groups, and returns the resulting settings of each.
+     *
+     * @param places the consumer group's description from each broker group where it already exists; the other broker
+     *     groups create it
+     */
     private List<GroupSettingsInfo> configure(
             List<String> brokerGroups, Map<String, DescribeGroupResponse> places, ConfigureGroupRequest change) {
         Map<String, ConfigureGroupRequest> own = new TreeMap<>();
@@ -75,7 +83,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
         String what = "configuring consumer group " + change.getName();
         Map<String, ConfigureGroupResponse> done =
                 new TreeMap<>(scope.askEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
-        // A consumer may have created the group in the meantime, with the default settings.
+        // Where creating the consumer group failed because a consumer has just created it with default settings, update
+        // it instead.
         done.putAll(scope.askEach(
                 brokerGroups.stream().filter(where -> !done.containsKey(where)).toList(),
                 AdminGrpc.getConfigureGroupMethod(),
@@ -97,8 +106,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
     }
 
     /**
-     * Fails if the consumer group has consumers in this broker group. Called for all broker groups before a deletion,
-     * because otherwise some could delete the consumer group while another rejects the deletion.
+     * Throws if the consumer group has consumers connected to the given broker group. A deletion first checks every
+     * broker group this way, so that the consumer group is not deleted in some broker groups and kept in others.
      */
     private void requireNoConsumer(String brokerGroup, String name) {
         List<ClientInfo> consumers = scope.at(brokerGroup, "listing consumers").connectedClients(name);
@@ -118,7 +127,10 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
                 .reduce(GroupDescription::plus);
     }
 
-    /** Returns the description from each of these broker groups that has the consumer group. */
+    /**
+     * Asks the given broker groups to describe a consumer group, and returns the responses by broker group name. Broker
+     * groups that do not know the consumer group are left out.
+     */
     Map<String, DescribeGroupResponse> places(List<String> brokerGroups, String name) {
         DescribeGroupRequest request =
                 DescribeGroupRequest.newBuilder().setName(name).build();
@@ -131,7 +143,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
         for (String brokerGroup : scope.brokerGroups()) {
             for (ListedGroup group :
                     scope.at(brokerGroup, "listing consumer groups").groups("", true)) {
-                // Redrive groups are internal: they only track which dead-letter messages were redriven.
+                // Hide the internal consumer groups whose only purpose is to track which dead-letter messages were sent
+                // back to their topics.
                 if (!group.name().startsWith(ResourceNames.REDRIVE_PREFIX)) {
                     all.merge(group.name(), GroupLag.of(group.figures().orElseThrow()), GroupLag::plus);
                 }
@@ -140,7 +153,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
         return List.copyOf(all.values());
     }
 
-    /** Resets the offsets in all broker groups that host the topic. */
+    /** Resets a consumer group's offsets for one topic, in all broker groups that host the topic. */
     ArgosyAdmin.Sought seek(SeekGroupRequest request) {
         List<String> brokerGroups = scope.brokerGroups();
         List<String> withTopic = List.copyOf(
@@ -152,8 +165,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
         if (knowing.isEmpty()) {
             throw AdminBrokerGroupTargets.noGroup(request.getGroup());
         }
-        // Create the consumer group in the broker groups that lack it. Otherwise the offset reset would not apply to
-        // them, and consumers would read their queues from the beginning.
+        // Some broker groups may host the topic without knowing the consumer group yet. Create it there first, or the
+        // offset reset would skip their queues and consumers would read those from the beginning.
         configure(
                 withTopic.stream().filter(where -> !knowing.containsKey(where)).toList(),
                 knowing,

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Describes a consumer and its subscriptions to the servers. Subclasses handle what a server sends back. */
+/**
+ * Supplies the settings that a consumer announces to each broker: its type, consumer group and subscriptions.
+ * Subclasses can also handle the settings with which a broker responds.
+ */
 class ConsumerSessionDescriptor implements BrokerSessions.Owner {
 
     private final ClientType type;

@@ -21,7 +21,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Reads and redrives the dead-letter messages of one consumer group that match a filter. */
+/**
+ * Reads one consumer group's dead-letter messages, and redrives them (sends them back to their topics). Only messages
+ * that match the filter are affected.
+ */
 record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filter) {
 
     private record Place(int queueId, long offset) {}
@@ -39,7 +42,10 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
                 .toList();
     }
 
-    /** Returns the positions of the first messages of each queue that have not been redriven. */
+    /**
+     * Returns the queue IDs and offsets of the oldest messages in each dead-letter queue, leaving out those already
+     * redriven (sent back to their topic).
+     */
     private Set<Place> waiting(String brokerGroup, int max) {
         Set<Place> places = new HashSet<>();
         int queues = 1;
@@ -58,7 +64,10 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
         return places;
     }
 
-    /** Reads the messages at these positions. The search also returns redriven messages, which are skipped. */
+    /**
+     * Reads the dead-letter messages at the {@code wanted} queue positions, up to {@code max}. The broker's search also
+     * returns messages that were already sent back to their topic, so all other results are dropped.
+     */
     private List<ReceivedMessage> read(String brokerGroup, Set<Place> wanted, int max) {
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder()
                 .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group)
@@ -123,7 +132,10 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
         return moved;
     }
 
-    /** Distinguishes a mistyped name from a consumer group without dead-letter messages. */
+    /**
+     * Throws if the consumer group does not exist. Called when no dead-letter messages were found, so that a mistyped
+     * group name gives an error instead of an empty result.
+     */
     private void requireGroup(List<String> brokerGroups) {
         if (new ConsumerGroupAdmin(scope).places(brokerGroups, group).isEmpty()) {
             throw AdminBrokerGroupTargets.noGroup(group);

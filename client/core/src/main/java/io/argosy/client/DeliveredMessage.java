@@ -22,7 +22,10 @@ final class DeliveredMessage extends ProtobufMessage {
         this.receiptHandle = message.getSystemProperties().getReceiptHandle();
     }
 
-    /** Prefers the trace context field, which the RocketMQ gRPC client for C++ uses instead of a property. */
+    /**
+     * Returns the headers that carry the message's distributed tracing context. Most clients put the context into user
+     * properties, but RocketMQ's C++ gRPC client uses a dedicated field, which takes precedence.
+     */
     @Override
     Map<String, String> trace() {
         return system().getTraceContext().isEmpty() ? properties() : Map.of("traceparent", system().getTraceContext());

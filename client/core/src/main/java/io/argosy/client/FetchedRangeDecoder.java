@@ -17,8 +17,8 @@ abstract class FetchedRangeDecoder {
     private static final byte PUBLISH_VERSION = 1;
 
     /**
-     * Byte positions in a stored PUBLISH log entry. The first is that of the 2-byte message count. The second is that
-     * of the message table, which has a 4-byte length and a 4-byte tag hash for each message.
+     * The byte position of the 2-byte message count in a stored PUBLISH log entry. The count is followed by a table
+     * with a 4-byte length and a 4-byte tag hash for each message.
      */
     private static final int PUBLISH_COUNT_AT = 34;
 

@@ -45,7 +45,7 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
             delays = List.copyOf(delays);
         }
 
-        /** Creates the settings of a consumer group with an acknowledgement timeout of three hours. */
+        /** Creates consumer group settings in which both acknowledgement timeouts are three hours. */
         public Settings(
                 int attempts,
                 List<Duration> delays,
@@ -66,7 +66,10 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
                     LeaseRenewalTerms.TOTAL_MAX);
         }
 
-        /** Creates the settings of a consumer group that does not back off when all messages fail. */
+        /**
+         * Creates consumer group settings with {@code waitsIfAllFail} off, so that delivery does not back off when
+         * every message fails.
+         */
         public Settings(
                 int attempts,
                 List<Duration> delays,
@@ -130,7 +133,10 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
         return millis == 0 ? LeaseRenewalTerms.TOTAL_MAX : Duration.ofMillis(millis);
     }
 
-    /** Merges in the description from another broker group, keeping the settings of this one. */
+    /**
+     * Combines this description with another broker group's description of the same consumer group. Queues and
+     * consumers are merged, and the settings are taken from this description.
+     */
     GroupDescription plus(GroupDescription other) {
         List<String> allConsumers = Stream.concat(consumers.stream(), other.consumers.stream())
                 .distinct()

@@ -42,7 +42,10 @@ public record GroupLag(
                 figures.getClients());
     }
 
-    /** Merges in the lag from another broker group, to which the same consumers are connected. */
+    /**
+     * Adds the lag that another broker group reports for the same consumer group. Consumer counts are not added,
+     * because the same consumers connect to both broker groups.
+     */
     GroupLag plus(GroupLag other) {
         Map<String, Long> lags = new TreeMap<>(lagByTopic);
         other.lagByTopic.forEach((topic, lag) -> lags.merge(topic, lag, Long::sum));

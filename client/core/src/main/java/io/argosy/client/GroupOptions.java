@@ -15,12 +15,18 @@ public final class GroupOptions {
     /** The behavior of a consumer group when all its deliveries from a topic have failed for 30 seconds. */
     public enum IfAllFail {
         /**
-         * Behaves like {@link #WAIT}, unless the consumer group sets its own {@link GroupOptions#attempts attempts}.
+         * The cluster's default policy. Delivery backs off as with {@link #WAIT}, unless the consumer group has set its
+         * own maximum number of {@link GroupOptions#attempts delivery attempts}.
          */
         DEFAULT,
-        /** Backs off: one message is delivered every 10 seconds until one succeeds, and none is dead-lettered. */
+        /**
+         * Delivery backs off: the broker delivers only one message every 10 seconds until a consumer processes one
+         * successfully. Meanwhile no message moves to the dead-letter queue.
+         */
         WAIT,
-        /** Continues to deliver and to count delivery attempts as usual. */
+        /**
+         * Delivery does not back off. The broker keeps delivering messages and counting their failed attempts as usual.
+         */
         GO_ON
     }
 
@@ -66,8 +72,8 @@ public final class GroupOptions {
     }
 
     /**
-     * Sets how long messages are kept for a disconnected consumer while the other consumers of the group use different
-     * filters. Zero restores the default of one day.
+     * Applies when the consumers of one group use different filters. Sets how long the broker keeps the messages that
+     * match a disconnected consumer's filter for that consumer. Zero restores the default of one day.
      */
     public GroupOptions keepFilters(Duration time) {
         return new GroupOptions(request.toBuilder()
@@ -82,8 +88,9 @@ public final class GroupOptions {
     }
 
     /**
-     * Sets how long a push consumer that does not renew its leases, such as a RocketMQ gRPC client, may take from
-     * delivery to acknowledgement before the message is redelivered. {@link PushConsumer} is not affected.
+     * Sets how long a push consumer may take to acknowledge a delivered message before the broker redelivers it.
+     * Applies only to clients that do not renew their message leases, such as RocketMQ's gRPC clients, and not to
+     * {@link PushConsumer}.
      *
      * @param timeout 30 seconds to 3 hours; zero restores the default of 15 minutes, or 3 hours for FIFO topics
      */

@@ -15,7 +15,7 @@ final class LazyPulledMessage extends ProtobufMessage {
 
     private final ByteBuffer bytes;
     private final long timestampMillis;
-    // Concurrent readers may both parse the message, which is harmless.
+    // The parsed message, or null before the first access. Two threads may both parse it, which is harmless.
     private volatile @Nullable Message parsed;
 
     /**
@@ -34,7 +34,8 @@ final class LazyPulledMessage extends ProtobufMessage {
         Message known = parsed;
         if (known == null) {
             try {
-                // The bytes never change, so the body can be a view of them.
+                // The encoded bytes never change, so the parser may let the message body refer to them instead of
+                // copying them.
                 CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
                 in.enableAliasing(true);
                 known = Message.parseFrom(in);

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews the leases of a push consumer's messages, from their arrival until the broker confirms their acknowledgement.
- * The messages of a lost response are never registered here, so their leases expire and the broker redelivers them.
- * Thread-safe.
+ * Renews the leases of a push consumer's messages, so that the broker does not redeliver them while they are being
+ * processed. Renewal starts when a message arrives and ends when the broker confirms its acknowledgement. If a receive
+ * response is lost, its messages are never renewed, so the broker redelivers them. Thread-safe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 final class LeaseRenewer implements AutoCloseable {
@@ -33,7 +33,10 @@ final class LeaseRenewer implements AutoCloseable {
 
     private static final long RETRY_MILLIS = 250;
 
-    /** The lease of one delivery. Compared by identity, since a message can be delivered twice. */
+    /**
+     * The consumer's temporary exclusive claim on one delivered message. Leases are compared by identity, because a
+     * message that is delivered twice has two separate leases.
+     */
     static final class Lease {
         final MessageHandle handle;
         private final long receivedNanos;
@@ -62,7 +65,10 @@ final class LeaseRenewer implements AutoCloseable {
         return lease;
     }
 
-    /** Returns false once the lease has been released or is known to have ended. */
+    /**
+     * Returns whether this consumer is still renewing the lease. False after {@code release}, and after the broker has
+     * reported that the lease ended.
+     */
     boolean holds(Lease lease) {
         return held.contains(lease);
     }
@@ -116,7 +122,8 @@ final class LeaseRenewer implements AutoCloseable {
                 response.getEndedList().forEach(position -> release(leases.get(position)));
                 return;
             }
-            // An older broker rejects this RPC. Its leases last three hours, so no warning is needed.
+            // Log only at debug level: older brokers reject every renewal request, but their leases last three hours
+            // anyway.
             log.debug("leases not renewed count={} reason={}", leases.size(), failure.getMessage());
             if (!(failure instanceof CallFailure call && call.kind() == CallFailure.Kind.REFUSED)) {
                 link.after(RETRY_MILLIS, () -> renew(leases, nextRoundNanos));

@@ -77,7 +77,7 @@ public final class Message {
         return tag;
     }
 
-    /** Returns the lookup keys, as an unmodifiable list. */
+    /** Returns the keys by which the message can be searched for, as an unmodifiable list. */
     public List<String> keys() {
         return keys;
     }
@@ -88,8 +88,9 @@ public final class Message {
     }
 
     /**
-     * Returns this message with the current trace context added to its properties, unless there is no active trace, the
-     * application set {@code traceparent} itself, or the property limits would be exceeded.
+     * Returns a copy of this message with the current distributed tracing context added to its properties. Adds nothing
+     * if no trace is active or the application has set {@code traceparent} itself. Tracing fields that would exceed the
+     * limits on properties are left out.
      */
     Message withTraceContext() {
         Map<String, String> trace = TracePropagator.INSTANCE.current();
@@ -100,7 +101,8 @@ public final class Message {
         long bytes = tag.map(Message::bytesOf).orElse(0L)
                 + keys.stream().mapToLong(Message::bytesOf).sum()
                 + properties.entrySet().stream().mapToLong(Message::bytesOf).sum();
-        // Sorting puts traceparent, the essential field, before tracestate.
+        // Add the tracing fields in sorted order, so that the essential traceparent comes before the optional
+        // tracestate if only one fits.
         for (Map.Entry<String, String> field : new TreeMap<>(trace).entrySet()) {
             bytes += bytesOf(field);
             if (MessageAttributeRules.sizes(all.size() + 1, bytes).isPresent()) {
@@ -159,7 +161,10 @@ public final class Message {
 
     /** Builds a {@link Message}. Not thread-safe. */
     public static final class Builder {
-        /** The longest delay that the cluster accepts. Checking it here prevents overflow when the delay is added. */
+        /**
+         * The longest delivery delay that the cluster accepts. The builder checks this limit too, so that adding a huge
+         * delay to the current time cannot overflow.
+         */
         private static final Duration DELAY_MAX = Duration.ofDays(366);
 
         private final String topic;
@@ -221,9 +226,9 @@ public final class Message {
         }
 
         /**
-         * Sets the message group. Messages of one group are delivered in the order in which a producer accepted them,
-         * each after its predecessor was acknowledged. FIFO topics require a message group. The cluster chooses the
-         * queue.
+         * Sets the message group, which is an ordering key. Messages of one group are delivered in the order in which a
+         * producer accepted them, each only after the previous one was acknowledged. FIFO topics require a message
+         * group. The cluster chooses the queue.
          */
         public Builder messageGroup(String name) {
             messageGroup = name;

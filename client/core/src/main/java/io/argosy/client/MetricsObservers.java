@@ -10,7 +10,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 final class MetricsObservers {
 
-    /** A callback that runs on the thread that completes the operation. It must not block. */
+    /**
+     * Receives the duration and outcome of each send and each listener call. Its methods run on the thread that
+     * completes the operation, and must not block.
+     */
     interface Observer {
 
         /** Reports a completed send. The failure is empty if the message was stored. */
@@ -33,12 +36,18 @@ final class MetricsObservers {
         return all.isEmpty();
     }
 
-    /** Returns the listener for a send that starts now, wrapped to time the send if there are observers. */
+    /**
+     * Wraps a send's listener so that the send's duration and outcome are reported to the metrics observers. Returns
+     * the listener unchanged if there are no observers.
+     */
     SendListener sending(Message message, SendListener listener) {
         return all.isEmpty() ? listener : new TimedSend(message.topic(), listener);
     }
 
-    /** Wraps a push consumer's listener so that its calls are observed. */
+    /**
+     * Wraps a push consumer's listener so that the duration and outcome of each call are reported to the metrics
+     * observers.
+     */
     MessageListener consuming(String group, MessageListener listener) {
         return message -> all.isEmpty() ? listener.consume(message) : timed(group, listener, message);
     }
@@ -58,7 +67,8 @@ final class MetricsObservers {
     }
 
     /**
-     * Notifies the observers first, so that a send is counted before it returns. The sender's listener is called even
+     * A send listener that reports the send's duration to the metrics observers and then calls the application's
+     * listener. This order ensures that a send is counted before it returns. The application's listener is called even
      * if an observer throws.
      */
     private final class TimedSend implements SendListener {

@@ -48,7 +48,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
     private static final long SOON_MILLIS = 20;
 
-    /** The size limit of one Fetch response. A small buffer or a large number of queues lowers it. */
+    /**
+     * The maximum number of bytes that one fetch request asks for. Requests ask for less if the prefetch buffer is
+     * small or is shared by many queues.
+     */
     private static final int FETCH_BYTES_MAX = 1 << 20;
 
     private static final int RUN_BYTES_MIN = 64;
@@ -58,7 +61,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     /** The number of responses to prefetch per queue, including the one being requested. */
     private static final int RESPONSES_AHEAD = 2;
 
-    /** The number of consecutive corrupt responses after which the failure is reported. */
+    /**
+     * The number of consecutive corrupt fetch responses after which the consumer stops retrying and {@code poll}
+     * throws.
+     */
     private static final int CORRUPT_MAX = 5;
 
     /**
@@ -87,7 +93,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private final Map<QueueRef, QueuePrefetcher> readers = new LinkedHashMap<>();
     private final Map<String, FetchStreamClient> fetchLinks = new HashMap<>();
     private final Deque<QueuePrefetcher> withMessages = new ArrayDeque<>();
-    /** The readers that are paused until a poll frees space in the shared buffer. */
+    /**
+     * The per-queue prefetchers that have stopped fetching because the buffer shared by all queues is full. They resume
+     * when a poll frees space.
+     */
     private final Deque<QueuePrefetcher> awaitingSpace = new ArrayDeque<>();
 
     private long bufferedBytes;
@@ -152,7 +161,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     /**
      * Returns the next messages of one queue, in order, or an empty list if the deadline passes first.
      *
-     * @param otherwise a condition that ends the poll early; it is also checked after each {@link #wake}
+     * @param otherwise a condition that makes this method return early when true; it is also checked after each call to
+     *     {@link #wake}
      */
     List<ReceivedMessage> poll(long deadlineNanos, BooleanSupplier otherwise) {
         while (true) {
@@ -240,14 +250,17 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     /** The data that a poll removed from a buffer, not yet decoded into messages. */
     private interface PolledChunk {
 
-        /** Decodes the messages. The result is empty if the data was corrupt or held none for this consumer group. */
+        /**
+         * Decodes this chunk into messages. Returns an empty list if the bytes are corrupt, or if the messages are
+         * meant only for another consumer group.
+         */
         List<ReceivedMessage> messages();
     }
 
     /**
-     * Prefetches one queue. Guarded by the buffer's lock. A prefetcher waits for one event at a time: a response or the
-     * end of a pause. Each wait gets a new number, called its turn, and an event that carries an older number is
-     * discarded. This prevents reading messages twice and waiting for a canceled request.
+     * Prefetches the messages of one queue. At any time it waits for at most one event: a fetch response or a retry
+     * timer. Each wait gets a new sequence number, {@code turn}, and events with an older number are discarded. This
+     * prevents reading messages twice and waiting for a canceled request. Guarded by the enclosing buffer's lock.
      */
     private abstract class QueuePrefetcher {
         final QueueRef queue;
@@ -291,7 +304,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         abstract boolean isEmpty();
 
-        /** Returns whether this queue has buffered enough, regardless of the shared limit. */
+        /**
+         * Returns whether enough messages are buffered for this queue to pause fetching. The separate byte limit over
+         * all queues is not considered here.
+         */
         abstract boolean full();
 
         /**
@@ -300,7 +316,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          */
         abstract void sendRequest(int turn);
 
-        /** Removes messages from the buffer, which must not be empty. */
+        /** Removes and returns the next messages buffered for this queue. At least one message must be buffered. */
         abstract PolledChunk takeMessages();
 
         void fetch() {
@@ -322,8 +338,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         /**
-         * Runs the action under the lock, unless the event is outdated. An event is outdated if {@code forTurn} is not
-         * the number of this reader's current wait.
+         * Handles a fetch response or an expired retry timer by running the action under the lock. Does nothing if the
+         * event is outdated, that is, if {@code forTurn} is not the sequence number of the request or timer now
+         * awaited.
          */
         void arrived(int forTurn, Runnable action) {
             lock.lock();
@@ -345,7 +362,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             return restarts;
         }
 
-        /** Signals {@link #poll} that this reader has messages or a failure. */
+        /** Wakes up a waiting {@link #poll}, because this queue now has messages or an error to report. */
         void offer() {
             if (!withMessages.contains(this)) {
                 withMessages.add(this);
@@ -389,13 +406,16 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
     }
 
-    /** Reads batches in their stored format over the Fetch stream of the queue's broker group. */
+    /**
+     * Prefetches a queue for a consumer without a filter. It fetches whole batches, exactly as the broker stores them,
+     * over the Fetch gRPC stream to the queue's broker group.
+     */
     private final class FetchReader extends QueuePrefetcher {
         private final FetchStreamClient fetchLink;
         private final Deque<BufferedRun> buffer = new ArrayDeque<>();
         private long ownBytes;
         private FetchStreamClient.@Nullable PendingFetch pendingFetch;
-        /** The number of consecutive corrupt responses. */
+        /** The number of consecutive fetch responses for this queue that could not be decoded. */
         private int broken;
 
         FetchReader(QueueRef queue) {
@@ -498,7 +518,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         private List<ReceivedMessage> expand(BufferedRun run, int count, long from, int seenRestarts) {
             if (!run.fetched.payload().hasRemaining()) {
-                // Skip these messages: they are dead-letter messages that were resent for another consumer group only.
+                // An empty payload stands for dead-letter messages that were resent to a different consumer group only.
+                // This consumer skips their offsets.
                 return List.of();
             }
             try {
@@ -515,14 +536,17 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 readAgain(from, seenRestarts, e);
                 return List.of();
             } catch (LinkageError e) {
-                // Decompression fails if its library is not on the class path. The position has already moved past
-                // these messages, so rewind to avoid skipping them.
+                // The decompression library is not on the class path. The consumer's position has already moved past
+                // these messages, so rewind it to avoid skipping them.
                 readAgain(from, seenRestarts, e);
                 return List.of();
             }
         }
 
-        /** Restarts at the given offset, unless the reader was restarted or stopped in the meantime. */
+        /**
+         * Fetches the queue again from offset {@code from} after a decoding error, and reports a failure after too many
+         * consecutive errors. Does nothing if a seek or an unassignment has happened since the messages were taken.
+         */
         private void readAgain(long from, int seenRestarts, Throwable why) {
             locked(() -> {
                 if (restarts() != seenRestarts) {
@@ -543,9 +567,12 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         /** A fetched range of consecutive messages, which stays in the buffer until polls have returned all of them. */
         private static final class BufferedRun {
             final FetchedMessageRange fetched;
-            /** The number of messages not yet polled. */
+            /** The number of messages in this fetched range that {@code poll} has not returned yet. */
             int left;
-            /** The decoder, which only the polling thread accesses. */
+            /**
+             * The decoder for this fetched range, or null until the range is first polled. Only the polling thread
+             * accesses it.
+             */
             @Nullable
             FetchedRangeDecoder messages;
 
@@ -555,8 +582,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             }
 
             /**
-             * Returns the memory that this range of messages counts for. The result is positive even without a payload,
-             * which is the case for dead-letter messages that were resent for another consumer group only.
+             * Returns the number of bytes that this range counts toward the prefetch buffer's limit. A minimum size
+             * applies, because a range has no payload if its messages are meant only for another consumer group.
              */
             int bytes() {
                 return Math.max(RUN_BYTES_MIN, fetched.payload().remaining());
@@ -564,7 +591,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
     }
 
-    /** Reads individual messages with the PullMessage RPC, so that the server applies the filter. */
+    /**
+     * Prefetches a queue for a consumer that has a filter. It uses the PullMessage RPC, with which the broker applies
+     * the filter and returns individual messages.
+     */
     private final class FilteredReader extends QueuePrefetcher {
         private final Deque<ReceivedMessage> buffer = new ArrayDeque<>();
         private @Nullable ServerStreamingCall<PullMessageRequest, PullMessageResponse> stream;

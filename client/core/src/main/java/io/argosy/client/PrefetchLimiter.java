@@ -20,15 +20,16 @@ import java.util.function.LongSupplier;
 final class PrefetchLimiter {
 
     /**
-     * The period over which the processing rate is measured. The consumer prefetches as many messages as it processes
-     * in this period.
+     * The period over which the listener's processing rate is measured. The consumer prefetches about as many messages
+     * as its listener processes in one such period.
      */
     private static final long WINDOW_NANOS = Duration.ofSeconds(1).toNanos();
 
     /**
-     * The consumer's options.
+     * The push consumer's options that limit prefetching.
      *
-     * @param receives the number of parallel receives from one topic, which share the prefetch target
+     * @param receives the number of concurrent receive requests per topic, among which the messages to prefetch are
+     *     divided
      */
     record Limits(int messagesMax, long bytesMax, int concurrency, int receives) {}
 
@@ -37,7 +38,8 @@ final class PrefetchLimiter {
     private final Limits limits;
     private final LongSupplier nanoClock;
 
-    // Guarded by this, because listener threads and network threads both update them for each message.
+    // The receive requests that wait for cache space. This field and those below are guarded by this object's monitor,
+    // because listener threads and network threads both update them for each message.
     private final Deque<Waiter> waiting = new ArrayDeque<>();
     private int held;
     private long heldBytes;
@@ -53,9 +55,11 @@ final class PrefetchLimiter {
     }
 
     /**
-     * Reserves space for 1 to {@code wanted} messages, as soon as the limits allow it.
+     * Reserves cache space for a receive request of 1 to {@code wanted} messages, as soon as the prefetch limits allow
+     * it.
      *
-     * @param receive called once, without the lock, with the number reserved; it must lead to {@link #received}
+     * @param receive called once, without the lock held, with the number of messages reserved; {@link #received} must
+     *     be called afterwards
      */
     void reserve(int wanted, IntConsumer receive) {
         synchronized (this) {
@@ -64,7 +68,10 @@ final class PrefetchLimiter {
         grant();
     }
 
-    /** Replaces a reservation with the messages that arrived, which are none if the receive failed. */
+    /**
+     * Records that a receive request has completed. Frees the cache space reserved for the request, and counts the
+     * messages that actually arrived, which is 0 after a failure.
+     */
     void received(int reservation, int messages, long bytes) {
         synchronized (this) {
             reserved -= reservation;
@@ -84,7 +91,10 @@ final class PrefetchLimiter {
         dropped(bytes);
     }
 
-    /** Records that a message has left the cache without counting toward the processing rate. */
+    /**
+     * Frees the cache space of one message. Unlike {@code finished}, this does not count the message as processed when
+     * measuring the listener's speed.
+     */
     void dropped(long bytes) {
         synchronized (this) {
             held--;
@@ -96,12 +106,12 @@ final class PrefetchLimiter {
         grant();
     }
 
-    /** Returns the number of messages that are queued or in the listener. */
+    /** Returns the number of received messages that are waiting for the listener or being processed by it. */
     synchronized int held() {
         return held;
     }
 
-    /** Returns whether a receive is waiting for space. */
+    /** Returns whether any receive request is waiting for space in the consumer's message cache. */
     synchronized boolean hasWaiters() {
         return !waiting.isEmpty();
     }
@@ -115,7 +125,10 @@ final class PrefetchLimiter {
         }
     }
 
-    /** Returns how many messages the next receive may request; 0 or less if it must wait. */
+    /**
+     * Returns how many messages the next receive request may ask for. A result of 0 or less means that the request must
+     * wait.
+     */
     private int available() {
         advanceWindow(nanoClock.getAsLong());
         int belowTarget = limits.concurrency + Math.max(finishedInWindow, finishedInLastWindow) - held;

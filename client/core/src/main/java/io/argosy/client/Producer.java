@@ -59,7 +59,9 @@ public final class Producer implements AutoCloseable {
 
     private static final long RETRY_MILLIS = 1_000;
 
-    /** The maximum encoding overhead of one field, in addition to its text. */
+    /**
+     * The maximum number of bytes that protobuf encoding adds to one text field of a message, such as its tag or a key.
+     */
     private static final int FIELD_BYTES = 6;
 
     private final ArgosyClient client;
@@ -74,7 +76,7 @@ public final class Producer implements AutoCloseable {
     private final Optional<TransactionCheckRunner> checks;
     private final BrokerSessions sessions;
     private final Map<String, TopicSendBacklogs> topics = new ConcurrentHashMap<>();
-    /** The topics for which this producer answers transaction status checks. */
+    /** The topics for which the broker may ask this producer whether an open transaction should commit or roll back. */
     private final Set<String> checkedTopics = ConcurrentHashMap.newKeySet();
 
     private final Consumer<TopicRoute> routeListener = this::onRoute;
@@ -154,7 +156,7 @@ public final class Producer implements AutoCloseable {
      * @throws ArgosyException if the producer did not accept the message, for example because its buffer is full
      */
     public void sendOneWay(Message message) {
-        // Without a listener, no receipt is allocated.
+        // Unless metrics need the outcome, pass no listener, which saves allocating a SendReceipt.
         MetricsObservers observers = client.observers();
         SendListener told = observers.isEmpty() ? null : observers.sending(message, new SendFuture());
         try {
@@ -181,9 +183,9 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Begins a transaction by storing a half message, which is invisible to consumers until the transaction commits.
-     * After this method returns, run the local transaction, and then {@link Transaction#commit commit} or
-     * {@link Transaction#rollback roll back}.
+     * Begins a transaction by storing a message that stays invisible to consumers until the transaction commits (a
+     * "half message" in RocketMQ). After this method returns, run the application's own transaction, and then
+     * {@link Transaction#commit commit} or {@link Transaction#rollback roll back}.
      *
      * @throws ArgosyException if the message was not stored, or if the outcome is unknown
      */
@@ -191,7 +193,10 @@ public final class Producer implements AutoCloseable {
         return ArgosyClient.await(sendInTransactionAsync(message));
     }
 
-    /** Like {@link #sendInTransaction}, but blocks no longer than {@link #sendAsync(Message)} does. */
+    /**
+     * Begins a transaction like {@link #sendInTransaction}, without waiting until the message is stored. Like
+     * {@link #sendAsync(Message)}, it can still block for buffer space or for the topic's route.
+     */
     public CompletableFuture<Transaction> sendInTransactionAsync(Message message) {
         SendFuture stored = new SendFuture();
         if (checks.isPresent() && checkedTopics.add(message.topic())) {
@@ -212,7 +217,10 @@ public final class Producer implements AutoCloseable {
         return ArgosyClient.await(recallAsync(topic, recallHandle));
     }
 
-    /** Like {@link #recall}, but does not block. Actions chained to the future must not block either. */
+    /**
+     * Cancels a delayed message like {@link #recall}, but does not block. Actions chained to the returned future must
+     * not block either.
+     */
     public CompletableFuture<Boolean> recallAsync(String topic, String recallHandle) {
         return calls.recall(topic, recallHandle);
     }
@@ -258,8 +266,8 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Buffers the message. Returns false if the buffer is full and the producer does not wait, because throwing an
-     * exception would cost more than a send.
+     * Adds the message to the send buffer. Returns false if the buffer is full and this call may not wait for space. A
+     * full buffer is not signaled by an exception, because throwing one would cost more than a send.
      */
     private boolean accept(Message given, @Nullable SendListener listener, boolean half) {
         Message message = given.withTraceContext();
@@ -272,7 +280,7 @@ public final class Producer implements AutoCloseable {
         TopicSendBacklogs topic = topic(message.topic());
         boolean single = half || OrderedSender.isFor(message);
         int heldBytes = messageBytes + (single ? OrderedSender.OVERHEAD_BYTES : AccumulatingBatchSender.OVERHEAD_BYTES);
-        // A callback that waited for buffer space would block the thread that frees it.
+        // Never wait for buffer space inside a send callback: the callback runs on the thread that frees that space.
         if (options.maxBlock().isZero() || CallbackDeadlockGuard.inside()) {
             if (!buffer.tryAcquire(heldBytes)) {
                 return false;
@@ -285,7 +293,7 @@ public final class Producer implements AutoCloseable {
                 return true;
             }
             if (single) {
-                // The route is cached by now, so this does not block.
+                // The call to topic() above has already cached the topic's route, so join() does not block.
                 TopicRoute route =
                         client.link().route(message.topic(), options.maxBlock()).join();
                 ordered.add(route, message, half, listener, heldBytes);
@@ -300,8 +308,8 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Returns the approximate encoded size of the tag, keys and properties. Rejects attributes that a broker would
-     * reject, so that they cannot fail a whole batch.
+     * Validates a message's tag, keys and properties, and returns their approximate encoded size. Validating in the
+     * client keeps one invalid message from making the broker reject a whole batch.
      */
     private static int attributeBytes(Message message) {
         if (message.tag().isEmpty()
@@ -375,7 +383,10 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    /** Opens sessions so that the cluster can send transaction status checks before this producer sends anything. */
+    /**
+     * Opens a session with each broker group that hosts the topic. Brokers can then ask this producer about open
+     * transactions even before it has sent a message.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
     private void openSessions(String topic) {
         client.link().route(topic, options.maxBlock()).whenComplete((route, failure) -> {
@@ -422,7 +433,8 @@ public final class Producer implements AutoCloseable {
         @Override
         public Settings.Builder settings() {
             Publishing.Builder publishing = Publishing.newBuilder().setValidateMessageType(true);
-            // The cluster sends a topic's transaction status checks to the producers that list the topic.
+            // List the topics in the settings, because brokers ask about a topic's open transactions only those
+            // producers that list the topic.
             checkedTopics.forEach(topic -> publishing.addTopics(RouteQueue.resource(identity.namespace(), topic)));
             return Settings.newBuilder().setPublishing(publishing);
         }
@@ -533,11 +545,11 @@ public final class Producer implements AutoCloseable {
         }
 
         /**
-         * Sets the checker that resolves transactions whose outcome the cluster has not received. The cluster sends
-         * status checks for the topics on which this producer has begun transactions.
+         * Sets the callback that brokers consult about a transaction for which they have received no commit or
+         * rollback. By default, brokers ask this producer only about topics on which it has begun a transaction.
          *
-         * @param topics the topics to accept checks for from the start, for example for transactions begun before a
-         *     restart
+         * @param topics further topics to be asked about from startup, for example to resolve transactions begun before
+         *     a restart
          */
         public Builder transactionChecker(TransactionChecker answers, String... topics) {
             checker = Optional.of(answers);

@@ -110,7 +110,10 @@ public final class PullConsumer implements AutoCloseable {
         return shared.subscribe(ArgumentChecks.topic(topic));
     }
 
-    /** Releases the topic's queues to the other consumers of the group. Commits offsets as {@link #close} does. */
+    /**
+     * Ends the subscription to a topic, and hands its queues over to the other consumers of the group. Offsets are
+     * committed in the same way as by {@link #close}.
+     */
     public void unsubscribe(String topic) {
         shared.unsubscribe(topic);
     }
@@ -136,7 +139,9 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
-     * Starts reading a new queue, unless the application has since assigned it, or unassigned or subscribed its topic.
+     * Starts reading a queue that was added to a topic assigned with {@code assignTopic}. Does nothing if the
+     * application has meanwhile assigned that queue itself, unassigned all queues of the topic, or subscribed to the
+     * topic.
      */
     private void readNew(QueueRef queue, long offset) {
         Set<QueueRef> assigned = assigned();
@@ -275,9 +280,9 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
-     * Closes the consumer. The other consumers of the group take over the queues of subscribed topics immediately. For
-     * those queues, the messages of all polls but the last are committed. The consumer cannot know whether the last
-     * poll's messages were processed, so call {@link #commit} first if they were.
+     * Closes the consumer. The other consumers of the group immediately take over the queues of subscribed topics. For
+     * those queues, offsets are committed up to, but excluding, the messages of the last {@code poll}, which may not
+     * have been processed. Call {@link #commit} first to include them.
      */
     @Override
     public void close() {
@@ -294,7 +299,10 @@ public final class PullConsumer implements AutoCloseable {
         }
     }
 
-    /** Checks that the queue's broker group is in the topic's route before a request is sent to it. */
+    /**
+     * Throws if the queue's broker group does not host the topic, according to the topic's route. Called before a
+     * request about the queue is sent.
+     */
     private void requireKnown(QueueRef queue) {
         Collection<String> groups =
                 client.route(queue.topic(), link.settings().requestTimeout()).groups();
@@ -304,7 +312,8 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
-     * The strategy that assigns queues to consumers. {@link #STICKY} applies while the consumers of a group disagree.
+     * The strategy that divides a topic's queues among the consumers of a group. If those consumers ask for different
+     * strategies, {@link #STICKY} is used.
      */
     public enum Sharing {
         /** Balances the queues, and moves as few as possible when a consumer joins or leaves. */

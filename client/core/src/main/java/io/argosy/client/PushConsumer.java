@@ -61,7 +61,10 @@ public final class PushConsumer implements AutoCloseable {
      */
     private static final int BATCH_MAX = 128;
 
-    /** The long-polling timeout while other receives are waiting for cache space. */
+    /**
+     * The shortened long-polling timeout that is used while other receive requests wait for cache space. A receive
+     * request keeps its reserved space until it returns, so a long wait would block the others.
+     */
     private static final Duration SHORT_POLL = Duration.ofSeconds(1);
 
     private static final long SOON_MILLIS = 20;
@@ -163,8 +166,8 @@ public final class PushConsumer implements AutoCloseable {
         private final int number;
 
         /**
-         * The ID of the current receive attempt. It is reused until messages arrive, so that the broker can resend a
-         * lost response.
+         * The ID by which the broker recognizes a repeated receive request. The ID changes only after messages have
+         * arrived, so that the broker can resend the same messages if its response was lost.
          */
         private String attemptId = UUID.randomUUID().toString();
 
@@ -226,7 +229,8 @@ public final class PushConsumer implements AutoCloseable {
                     messages.size(),
                     messages.stream().mapToLong(ReceivedMessage::bodySizeBytes).sum());
             messages.forEach(message -> submit(message, leases.hold(message, nowNanos)));
-            // An immediate empty response must not turn this into a busy loop.
+            // If the broker returned no messages almost immediately, pause before the next request to avoid a busy
+            // loop.
             boolean early =
                     messages.isEmpty() && nowNanos - requestedNanos < TimeUnit.MILLISECONDS.toNanos(SOON_MILLIS);
             if (early) {
@@ -251,7 +255,8 @@ public final class PushConsumer implements AutoCloseable {
             }
             log.debug("receive failed topic={} reason={}", topic, failure.getMessage());
             boolean soon = failure.kind() != CallFailure.Kind.REFUSED;
-            // The topic may have moved to another broker group, so the first rejection is no cause for a warning.
+            // The first "topic not found" may only mean that the topic moved to another broker group, so refresh the
+            // route. Log a warning only if the error repeats.
             boolean wasMissing = missing;
             missing = failure.code() == Code.TOPIC_NOT_FOUND_VALUE;
             if (missing && !wasMissing) {
@@ -264,9 +269,10 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     /**
-     * Returns how many messages to request. Each receive request reserves cache space, so large requests could starve
-     * the other receive loops. A request is therefore larger than usual only if all loops together reserve at most half
-     * of the cache. It never exceeds the cache size divided by the number of loops.
+     * Returns how many messages the next receive request asks for. Each request reserves cache space for that many
+     * messages, so large requests could starve the requests for other topics and broker groups. A request therefore
+     * exceeds the broker's suggested size only if all concurrent requests together still fit in half of the cache. It
+     * never exceeds an equal share of the whole cache.
      */
     private int batch() {
         int loopsNow = Math.max(1, loops.size());
@@ -278,7 +284,8 @@ public final class PushConsumer implements AutoCloseable {
         try {
             threads.execute(() -> consume(message, lease));
         } catch (RejectedExecutionException e) {
-            // The consumer is closing. The broker redelivers the message once it notices that.
+            // The executor rejects tasks because the consumer is closing. The broker redelivers the message once it
+            // learns that the consumer has closed.
             drop(message, lease);
         } catch (OutOfMemoryError e) {
             // The operating system cannot start another thread right now.
@@ -300,7 +307,8 @@ public final class PushConsumer implements AutoCloseable {
                 results.nack(lease, retryDelays.after(message.deliveryAttempt()), rejection.get());
             }
         } catch (RuntimeException | Error e) {
-            // No result will be sent, so only the expiry of the lease can bring the message back.
+            // Neither an ack nor a nack will be sent. Stop renewing the lease, so that it expires and the broker
+            // redelivers the message.
             leases.release(lease);
             throw e;
         } finally {
@@ -308,7 +316,10 @@ public final class PushConsumer implements AutoCloseable {
         }
     }
 
-    /** Calls the listener. Returns empty on success, or otherwise the failure text for the broker, which may be "". */
+    /**
+     * Calls the application's listener for one message. Returns an empty Optional on success. On failure, returns the
+     * error text to send to the broker, which may be an empty string.
+     */
     private Optional<String> call(ReceivedMessage message) {
         try {
             ConsumeResult result = TracePropagator.INSTANCE.runIn(message::trace, () -> listener.consume(message));
@@ -322,7 +333,10 @@ public final class PushConsumer implements AutoCloseable {
         }
     }
 
-    /** Rate-limits stack traces, which would fill the disk when all messages fail, as during a database outage. */
+    /**
+     * Logs an exception thrown by the listener, with at most one stack trace per second. Stack traces would otherwise
+     * fill the disk when all messages fail, as during a database outage.
+     */
     private void logFailure(ReceivedMessage message, Throwable thrown) {
         long nowNanos = link.nanoTime();
         long dueNanos = nextTraceNanos.get();
@@ -490,7 +504,10 @@ public final class PushConsumer implements AutoCloseable {
             return this;
         }
 
-        /** Runs the listener on the given executor, regardless of the concurrency option. */
+        /**
+         * Sets the executor on which the listener runs, instead of a thread pool sized by the {@code concurrency}
+         * option.
+         */
         Builder threads(ExecutorService others) {
             threads = Optional.of(others);
             return this;

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The producer's RPCs that recall delayed messages and end transactions. All are idempotent. Thread-safe. */
+/**
+ * Sends a producer's requests to recall (cancel) delayed messages and to commit or roll back transactions. All these
+ * requests are idempotent. Thread-safe.
+ */
 final class RecallAndTransactionRpcs {
 
     private final ClusterLink link;
@@ -39,7 +42,10 @@ final class RecallAndTransactionRpcs {
         this.ends = new TransactionDecisionSender(link, identity, timeout);
     }
 
-    /** Recalls a delayed message. The result is false if the message was already delivered. */
+    /**
+     * Cancels a delayed message. The future yields false if it is too late because the message was already released to
+     * consumers.
+     */
     CompletableFuture<Boolean> recall(String topic, String recallHandle) {
         return link.staleRoutes().retrying(List.of(topic), timeout, () -> recallByRoute(topic, recallHandle));
     }
@@ -59,8 +65,8 @@ final class RecallAndTransactionRpcs {
     }
 
     /**
-     * Tries each broker group in turn. Only servers can parse the handle, and a broker group that does not hold the
-     * message responds with BAD_REQUEST.
+     * Sends the request to cancel a delayed message to each broker group in turn, until one holds the message. The
+     * client cannot tell the right group from the opaque recall handle. A wrong group responds with BAD_REQUEST.
      */
     private CompletableFuture<Boolean> recall(RecallMessageRequest request, List<String> brokerGroups) {
         return link.request(
@@ -100,7 +106,10 @@ final class RecallAndTransactionRpcs {
                 decision);
     }
 
-    /** Commits or rolls back a transaction by its ID. An unknown decision leaves the transaction open. */
+    /**
+     * Commits or rolls back the transaction whose ID is in the request. The decision {@code UNKNOWN} leaves the
+     * transaction open.
+     */
     CompletableFuture<Void> end(
             String brokerGroup, EndTransactionRequest.Builder transaction, TransactionDecision decision) {
         TransactionResolution resolution = switch (decision) {

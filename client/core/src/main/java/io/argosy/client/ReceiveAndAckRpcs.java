@@ -36,7 +36,7 @@ import java.util.concurrent.CompletableFuture;
 /** The receive, acknowledge and lease RPCs that push consumers and simple consumers share. Thread-safe. */
 final class ReceiveAndAckRpcs {
 
-    /** The queue ID in a receive request, which lets the broker choose the queues. */
+    /** The queue ID that a receive request carries to let the broker choose the queues to deliver from. */
     private static final int ANY_QUEUE = -1;
 
     private static final MethodDescriptor<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE =
@@ -88,7 +88,10 @@ final class ReceiveAndAckRpcs {
         }
     }
 
-    /** Starts a receive request. The reply gets the messages, or an empty list if none arrived in time. */
+    /**
+     * Starts a receive request. The {@code reply} callback gets the received messages, or an empty list if none arrived
+     * before the long-polling timeout.
+     */
     Optional<ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse>> receive(
             ReceiveOptions receive, ResponseCallback<List<ReceivedMessage>> reply) {
         MessageQueue queue = RouteQueue.toProto(identity.namespace(), receive.topic, receive.brokerGroup, ANY_QUEUE);
@@ -135,8 +138,9 @@ final class ReceiveAndAckRpcs {
             }
         }
         if (status.getCode() == Code.OK && !whole && receive.invisible.isEmpty()) {
-            // Treat a truncated response as a failure. The retry reuses the attempt ID, so the broker resends all the
-            // messages without waiting for their leases to expire.
+            // The response stream ended before its last part, so treat it as a failure. The caller retries with the
+            // same attempt ID, which makes the broker resend the same messages without waiting for their leases to
+            // expire.
             reply.failed(new CallFailure(
                     CallFailure.Kind.UNKNOWN_OUTCOME, 0, what + " ended in the middle of the response"));
         } else if (status.getCode() == Code.OK) {
@@ -163,7 +167,9 @@ final class ReceiveAndAckRpcs {
         return result;
     }
 
-    /** As {@link #ack}, but fails if the broker rejects the request as a whole. */
+    /**
+     * Acknowledges messages like {@link #ack}, except that the future fails if the broker rejects the whole request.
+     */
     CompletableFuture<AckMessageResponse> ackOrFail(List<MessageHandle> messages) {
         return link.request(
                 new RequestTarget.Group(messages.get(0).place.brokerGroup),
@@ -208,7 +214,10 @@ final class ReceiveAndAckRpcs {
                 RenewLeasesResponse::getStatus);
     }
 
-    /** Makes the message visible to its consumer group after the duration, and updates its receipt handle. */
+    /**
+     * Hides a received message from its consumer group for the given duration from now, after which it is redelivered.
+     * Stores the broker's new receipt handle in the message.
+     */
     CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(ReceivedMessage message, Duration invisible) {
         return changeInvisible(MessageHandle.of(message), invisible, "").thenApply(answer -> {
             if (!answer.getReceiptHandle().isEmpty()) {
@@ -219,9 +228,10 @@ final class ReceiveAndAckRpcs {
     }
 
     /**
-     * Changes the invisible duration of the message with the given handle.
+     * Changes how long a received message stays hidden from its consumer group before it is redelivered.
      *
-     * @param failure the reason for a push consumer's nack, formatted by {@link ConsumerFailureText}; may be empty
+     * @param failure the reason for a push consumer's negative acknowledgement, formatted by
+     *     {@link ConsumerFailureText}; may be empty
      */
     CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(
             MessageHandle message, Duration invisible, String failure) {

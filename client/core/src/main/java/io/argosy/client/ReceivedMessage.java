@@ -61,7 +61,10 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
     /** Returns the user properties. */
     public abstract Map<String, String> properties();
 
-    /** Returns a map that contains {@code traceparent} if the message was sent within a trace. */
+    /**
+     * Returns the headers that carry the message's distributed tracing context. They include {@code traceparent} if the
+     * producer sent the message within a trace.
+     */
     Map<String, String> trace() {
         return properties();
     }
@@ -83,7 +86,10 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
         return 0;
     }
 
-    /** Returns the receipt handle, which is empty for a pulled message. */
+    /**
+     * Returns the receipt handle, which is the broker's token for acknowledging this delivery. Empty for a message read
+     * by a pull consumer, which is not acknowledged.
+     */
     String receiptHandle() {
         return "";
     }

@@ -11,7 +11,10 @@ import java.util.List;
 @FunctionalInterface
 interface RetryDelays {
 
-    /** The protocol's usual delays, which apply until the server sends its retry policy. */
+    /**
+     * The default redelivery delays, which the consumer uses until the broker has sent it the consumer group's retry
+     * policy.
+     */
     RetryDelays DEFAULT = steps(List.of(
             ofSeconds(1), ofSeconds(5), ofSeconds(10), ofSeconds(30), Duration.ofMinutes(1), Duration.ofMinutes(2)));
 

@@ -7,8 +7,9 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Limits the bytes that a producer has accepted and that are not yet stored. While there is space, acquiring it is one
- * atomic operation; otherwise the sender waits under the lock. Only {@link #tryAcquire} may overtake waiting senders.
+ * Limits the size of a producer's send buffer, meaning the bytes accepted from the application and not yet
+ * acknowledged. While the buffer has space, acquiring space takes one atomic operation. When it is full, sending
+ * threads queue on a lock, and only {@link #tryAcquire} can get ahead of them.
  */
 final class SendBufferLimiter {
 
@@ -17,8 +18,8 @@ final class SendBufferLimiter {
     private final ReentrantLock lock = new ReentrantLock(true);
     private final Condition spaceAvailable = lock.newCondition();
     /**
-     * The number of waiting senders, changed under the lock. It is incremented before a waiter's last check for space,
-     * and read after space is released, so no wake-up is lost.
+     * The number of threads waiting for buffer space, changed only under the lock. A thread increments it before its
+     * last check for space, and {@code release} reads it after freeing space, so no wake-up is lost.
      */
     private volatile int waiters;
 
@@ -32,13 +33,17 @@ final class SendBufferLimiter {
     }
 
     /**
-     * Returns the exception for senders that do not wait. It is shared, because very many sends fail under overload.
+     * Returns the "buffer full" exception for sends that do not wait for space. One instance is reused, because very
+     * many sends can fail under overload.
      */
     ArgosyException.BufferFull full() {
         return full;
     }
 
-    /** Acquires space if it is available immediately. May overtake waiting senders. */
+    /**
+     * Reserves send buffer space without blocking, and returns whether that succeeded. It can take space ahead of
+     * threads that are already waiting.
+     */
     boolean tryAcquire(int sizeBytes) {
         requireOpen();
         return take(sizeBytes);
@@ -90,7 +95,8 @@ final class SendBufferLimiter {
             requireOpen();
         } finally {
             waiters--;
-            // Waiters wake each other, one at a time, so that a release does not wake all of them at once.
+            // Wake the next waiting thread. Freeing space wakes only one thread, and each thread wakes the next, so
+            // that they do not all wake at once.
             spaceAvailable.signal();
             lock.unlock();
         }

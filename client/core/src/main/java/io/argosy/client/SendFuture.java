@@ -15,7 +15,10 @@ final class SendFuture extends CompletableFuture<SendReceipt> implements SendLis
         completeExceptionally(failure);
     }
 
-    /** Returns a plain future, because dependent stages need not be listeners. */
+    /**
+     * Makes chained stages, such as the result of {@code thenApply}, plain {@code CompletableFuture} objects, because
+     * only the original future acts as a send listener.
+     */
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
         return new CompletableFuture<>();

@@ -17,14 +17,14 @@ public final class SendReceipt {
     private final MessageId id;
     private final QueueRef queue;
     private final long queueOffset;
-    /** The recall handle. This field and {@code transactionId} are empty if they do not apply. */
+    /** The token with which a delayed message can be canceled, or an empty string if the broker returned none. */
     private final String recallHandle;
 
     private final String transactionId;
 
     /**
-     * Identifies a delayed or transactional message that was sent in a batch. If set, it is used instead of the recall
-     * handle and transaction ID fields.
+     * The broker's identifier for a delayed or transactional message that was sent as part of a batch; null for other
+     * messages. If set, it replaces the {@code recallHandle} and {@code transactionId} fields.
      */
     private final @Nullable PendingMessageTicket ticket;
 
@@ -65,8 +65,9 @@ public final class SendReceipt {
     }
 
     /**
-     * Returns the message's offset in its queue. The offset is -1 for a delayed or transactional message, which has
-     * none yet, and in the rare case that a retry was deduplicated after the original offset was forgotten.
+     * Returns the message's offset in its queue, or -1 if it is unknown. A delayed or transactional message has no
+     * offset yet. Rarely, the offset is also unknown because the broker dropped a retry as a duplicate and no longer
+     * remembered the original's offset.
      */
     public long queueOffset() {
         return queueOffset;
@@ -86,7 +87,8 @@ public final class SendReceipt {
     }
 
     /**
-     * Returns the transaction ID of a transactional message that was sent individually, or otherwise an empty string.
+     * Returns the transaction ID of a transactional message that was sent on its own and not in a batch. Returns an
+     * empty string for all other messages.
      */
     String transactionId() {
         return transactionId;

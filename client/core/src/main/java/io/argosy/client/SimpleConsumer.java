@@ -41,8 +41,8 @@ public final class SimpleConsumer implements AutoCloseable {
     private static final long PAUSE_MILLIS = 50;
 
     /**
-     * How long a receive keeps retrying after its deadline while replicas fail to respond. The extra time lets it reach
-     * a working replica.
+     * The extra time beyond its deadline for which a {@code receive} call keeps retrying if replicas do not respond.
+     * The extra time lets the call reach a working replica.
      */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -111,11 +111,15 @@ public final class SimpleConsumer implements AutoCloseable {
                 Optional.empty();
 
         /**
-         * Whether the last requested topic spans several broker groups, each of which responds early if it is empty.
+         * Whether the topic of the latest request is hosted by several broker groups. If so, a group without messages
+         * responds early, and this receive operation then tries the next group.
          */
         private volatile boolean spread;
 
-        /** Whether the receive is in its first pass, which tries each broker group without long polling. */
+        /**
+         * Whether this receive operation is still asking each of the topic's broker groups for the first time. These
+         * first requests do not long-poll, so that an empty group does not delay the others.
+         */
         private volatile boolean firstPass;
 
         private final AtomicInteger turns = new AtomicInteger();
@@ -282,7 +286,10 @@ public final class SimpleConsumer implements AutoCloseable {
         });
     }
 
-    /** Picks the next target round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
+    /**
+     * Picks the topic and broker group for the next receive request, round-robin. Skips unreachable broker groups,
+     * unless all of them are unreachable.
+     */
     private ReceiveTarget next(List<ReceiveTarget> places) {
         List<ReceiveTarget> reachable = places.stream()
                 .filter(turn -> !link.isDown(turn.place.brokerGroup()))

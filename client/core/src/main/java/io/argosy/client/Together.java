@@ -48,7 +48,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Together {
 
-    /** The cluster's deduplication window. */
+    /** How long the cluster remembers an atomic send, so that it can recognize a retry as a duplicate. */
     private static final Duration DEDUP_WINDOW = Duration.ofMinutes(1);
 
     private static final Duration TIMEOUT_MAX = Duration.ofSeconds(50);
@@ -64,7 +64,10 @@ public final class Together {
     private final ProducerContext origin;
     private final List<Message> messages = new ArrayList<>();
     private final List<MessageToAck> inputs = new ArrayList<>();
-    /** The prepared request, which every attempt reuses so that the cluster can deduplicate retries. */
+    /**
+     * The request built for this atomic send, or empty before the first attempt. Retries reuse it, with the same
+     * message IDs, so that the cluster can recognize them as duplicates.
+     */
     private volatile Optional<CompletableFuture<PreparedRequest>> outputs = Optional.empty();
 
     private volatile long firstSentNanos;
@@ -158,9 +161,10 @@ public final class Together {
     }
 
     /**
-     * Returns the exception for a failed atomic send. If an earlier attempt may have stored the messages, the result is
-     * an unknown outcome. The exception to this is "invalid receipt handle" within the deduplication window: it proves
-     * that nothing was stored, because the broker would have recognized the retry as a duplicate.
+     * Chooses the exception to report for a failed atomic send. If an earlier attempt may have stored the messages, the
+     * failure is reported as an unknown outcome. One error is reported unchanged: "invalid receipt handle" within the
+     * deduplication window. It proves that nothing was stored, because the broker would otherwise have recognized the
+     * retry as a duplicate.
      */
     private RuntimeException reportedFailure(RuntimeException failure) {
         boolean known = origin.link.nanoTime() - firstSentNanos < DEDUP_WINDOW.toNanos();
@@ -235,7 +239,10 @@ public final class Together {
                 .thenApply(answer -> receipts(answer.getPlacesList(), made.ids, made.brokerGroup));
     }
 
-    /** Chooses a broker group that hosts all topics, preferring one that is reachable and writable. */
+    /**
+     * Chooses a broker group that hosts all topics of this atomic send, preferring a group that is reachable and
+     * writable.
+     */
     private String brokerGroup(Map<String, TopicRoute> routes) {
         Set<String> ofInputs = new LinkedHashSet<>();
         inputs.forEach(input -> ofInputs.add(input.message.queue().group()));
@@ -266,7 +273,8 @@ public final class Together {
     }
 
     private static int queueId(Message message, String brokerGroup, TopicRoute route) {
-        // Include read-only queues: a draining broker group still accepts messages derived from its own messages.
+        // Include read-only queues. A broker group that is being drained for removal is read-only, but still accepts an
+        // atomic send that acknowledges one of its messages.
         List<RouteQueue> queues = route.queues().stream()
                 .filter(queue -> queue.group().equals(brokerGroup))
                 .toList();

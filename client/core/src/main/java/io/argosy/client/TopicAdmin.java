@@ -81,7 +81,10 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
         awaitRoute(name, queues);
     }
 
-    /** Waits until the name servers return routes with the new number of queues. */
+    /**
+     * Waits briefly until the topic's route from the name servers shows the given number of queues in each broker
+     * group.
+     */
     private void awaitRoute(String name, Map<String, Integer> queues) {
         ArgosyClient.await(scope.calls()
                 .routed(
@@ -109,7 +112,10 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
                 .reduce(TopicDescription::plus);
     }
 
-    /** Returns the description from each of these broker groups that hosts the topic. */
+    /**
+     * Asks the given broker groups to describe a topic, and returns the responses by broker group name. Broker groups
+     * that do not host the topic are left out.
+     */
     Map<String, DescribeTopicResponse> places(List<String> brokerGroups, String name) {
         DescribeTopicRequest request =
                 DescribeTopicRequest.newBuilder().setName(name).build();

@@ -49,7 +49,10 @@ public record TopicDescription(
                         : WhenFull.DELETE_OLDEST);
     }
 
-    /** Merges in the description from another broker group, keeping the settings of this one. */
+    /**
+     * Combines this description with another broker group's description of the same topic. Queue and message counts are
+     * added, and the settings are taken from this description.
+     */
     TopicDescription plus(TopicDescription other) {
         return new TopicDescription(
                 name,

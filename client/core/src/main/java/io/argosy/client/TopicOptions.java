@@ -58,7 +58,7 @@ public final class TopicOptions {
      * takes effect after one hour.
      */
     public TopicOptions retention(Duration time) {
-        // The cluster treats 0 as "not set".
+        // Round up to at least 1 ms, because the cluster treats a retention of 0 as "not set".
         long millis = Math.max(1, ArgumentChecks.positive(time, "retention").toMillis());
         return new TopicOptions(request.toBuilder().setRetentionMillis(millis));
     }

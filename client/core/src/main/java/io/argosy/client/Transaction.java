@@ -19,7 +19,7 @@ public final class Transaction {
         this.receipt = receipt;
     }
 
-    /** Returns the receipt of the half message. */
+    /** Returns the send receipt of this transaction's message. */
     public SendReceipt receipt() {
         return receipt;
     }

@@ -10,7 +10,10 @@ import java.util.concurrent.ThreadPoolExecutor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the application's {@link TransactionChecker} for each status check, and sends its decision to the cluster. */
+/**
+ * Answers the brokers' status checks, which ask whether an open transaction should commit. Runs the application's
+ * {@link TransactionChecker} for each one, and sends its decision to the cluster.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 final class TransactionCheckRunner implements AutoCloseable {
 
@@ -18,7 +21,10 @@ final class TransactionCheckRunner implements AutoCloseable {
 
     private static final int THREADS = 4;
 
-    /** The maximum number of queued checks. Further checks are dropped, and the cluster repeats them later. */
+    /**
+     * The maximum number of transaction status checks from brokers that may wait for a checker thread. Further checks
+     * are dropped, and the brokers repeat them later.
+     */
     private static final int WAITING_MAX = 10_000;
 
     private final TransactionChecker checker;
@@ -32,7 +38,10 @@ final class TransactionCheckRunner implements AutoCloseable {
                 DaemonThreads.pool("argosy-transaction-checker", THREADS, 30, new LinkedBlockingQueue<>(WAITING_MAX));
     }
 
-    /** Queues a status check. Called on a network thread. */
+    /**
+     * Queues a broker's question about an open transaction, to be answered on a checker thread. Called on a network
+     * thread.
+     */
     void onCheck(String brokerGroup, RecoverOrphanedTransactionCommand question) {
         try {
             threads.execute(() -> runCheck(brokerGroup, question));
@@ -71,7 +80,10 @@ final class TransactionCheckRunner implements AutoCloseable {
         }
     }
 
-    /** Drops the queued checks, which other producers will answer. */
+    /**
+     * Stops answering transaction status checks, and drops those still queued. The brokers later ask other producers
+     * instead.
+     */
     @Override
     public void close() {
         threads.getQueue().clear();

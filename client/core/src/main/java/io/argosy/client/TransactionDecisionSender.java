@@ -33,9 +33,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Sends commit and rollback decisions to the cluster. A decision is normally sent immediately. Decisions share a
- * request in two cases: the maximum number of requests to their broker group is already in flight, or they are made in
- * the send callbacks of one batch. Thread-safe.
+ * Sends a producer's transaction decisions (commit or rollback) to the cluster. A decision is normally sent immediately
+ * in its own request. Decisions are batched if the broker group already has the maximum number of requests in flight,
+ * or if the application makes them in the send callbacks of one message batch. Thread-safe.
  */
 final class TransactionDecisionSender {
 
@@ -43,16 +43,17 @@ final class TransactionDecisionSender {
     private static final int ENDS_MAX = 1024;
 
     /**
-     * The maximum number of decisions that brokers accept in one request. If one request commits all messages of a
-     * batch, the broker can make them visible as one batch.
+     * The maximum number of commits and rollbacks that brokers accept in one request, for messages that were sent in
+     * batches. Large requests help: if one request commits a whole batch, the broker can make its messages visible as
+     * one batch.
      */
     private static final int TICKETS_MAX = 10_000;
 
     private static final long SINGLY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * A commit or rollback that waits to be sent. Earlier requests have earlier deadlines, so no decision stays queued
-     * beyond its own deadline.
+     * A commit or rollback that waits to be sent. It needs no timer of its own: the requests ahead of it have earlier
+     * deadlines, so it leaves the queue by its own deadline.
      */
     private record PendingDecision<T>(T decision, String topic, long deadlineNanos, CompletableFuture<Void> result) {
 
@@ -95,7 +96,10 @@ final class TransactionDecisionSender {
                 .add(new Decision(ticket, commit), queue.topic());
     }
 
-    /** The queue of decisions of one format for one broker group. Guarded by its own monitor. */
+    /**
+     * The commits and rollbacks that wait to be sent to one broker group. There is one subclass for each request
+     * format. Guarded by its own monitor.
+     */
     private abstract class DecisionQueue<T> {
         final String brokerGroup;
         private final Deque<PendingDecision<T>> waiting = new ArrayDeque<>();
@@ -105,10 +109,13 @@ final class TransactionDecisionSender {
             this.brokerGroup = brokerGroup;
         }
 
-        /** Returns the maximum number of decisions in a request that is sent now. Called with the monitor held. */
+        /** Returns how many commits and rollbacks the next request may carry. Called with this queue's monitor held. */
         abstract int endsMax(long nowNanos);
 
-        /** Sends the decisions. Calls {@link #sendNext} before completing them, so that user code delays no request. */
+        /**
+         * Sends the given commits and rollbacks. When the response arrives, an implementation calls {@link #sendNext}
+         * before it completes their futures, so that application callbacks cannot delay the next request.
+         */
         abstract void send(List<PendingDecision<T>> ends);
 
         final CompletableFuture<Void> add(T asked, String topic) {
@@ -164,8 +171,9 @@ final class TransactionDecisionSender {
     }
 
     /**
-     * Sends the decisions for messages that were sent in batches. Such messages have consecutive numbers (tickets), so
-     * a request lists ranges of numbers. The response lists only the failures.
+     * Sends the commits and rollbacks of transactional messages that were sent in batches. The broker identifies such
+     * messages by consecutive numbers (tickets), so a request lists ranges of numbers. The response lists only the
+     * failures.
      */
     private final class TicketDecisionQueue extends DecisionQueue<Decision> {
 
@@ -221,10 +229,15 @@ final class TransactionDecisionSender {
         }
     }
 
-    /** Sends decisions with their transaction IDs, as the RocketMQ gRPC clients do. */
+    /**
+     * Sends commits and rollbacks that identify each transaction by its transaction ID, as RocketMQ's gRPC clients do.
+     */
     private final class IdDecisionQueue extends DecisionQueue<EndTransactionRequest> {
 
-        /** The time until which decisions are sent individually, because the brokers do not support the batch RPC. */
+        /**
+         * The time until which each commit or rollback is sent in its own request. Set when a broker turns out not to
+         * support the RPC that ends several transactions at once.
+         */
         private long singlyUntilNanos;
 
         private boolean singly;
@@ -290,15 +303,18 @@ final class TransactionDecisionSender {
         }
     }
 
-    /** Returns whether the failure means that an older broker does not support the batch RPC. */
+    /**
+     * Returns whether the request failed because the broker is too old to support the RPC that ends several
+     * transactions at once.
+     */
     private static boolean isUnknownCall(Throwable failure) {
         return unwrap(failure) instanceof CallFailure call && call.kind() == Kind.REFUSED && call.code() == 0;
     }
 
     /**
-     * Completes each decision with its result. Decisions that the leader cannot process now are retried outside the
-     * queue, so that they delay no others. A request that has only such decisions is rejected as a whole and retried
-     * with backoff, like any other request.
+     * Completes the future of each commit or rollback with its status from the response. Those that the leader was too
+     * busy to process are resent in a separate request, which bypasses the queue and so delays no others. If the leader
+     * is too busy for all of them, it rejects the whole request instead, and the normal retry with backoff applies.
      */
     private static <T> void completeAll(
             List<PendingDecision<T>> ends, List<Status> results, Consumer<List<PendingDecision<T>>> askAgain) {

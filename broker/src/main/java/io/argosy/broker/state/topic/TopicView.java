@@ -48,12 +48,18 @@ public record TopicView(
                 changedMillis);
     }
 
-    /** Returns the retention in effect at the given time, taking the grace period into account. */
+    /**
+     * Returns the retention in effect at the given time. After the retention is shortened, the previous retention still
+     * applies for a grace period.
+     */
     public Duration retentionAt(long millis) {
         return millis < oldRetention.untilMillis() ? oldRetention.retention() : retention;
     }
 
-    /** Returns the retention grace period that results from applying the settings change at the given time. */
+    /**
+     * Returns the grace period that the topic has after the given settings change. A grace period is the time for which
+     * the previous, longer retention still applies after the retention was shortened.
+     */
     RetentionGracePeriod oldRetentionAfter(TopicSettings change, long entryTimeMillis) {
         Duration wanted = change.retention().orElse(retention);
         Duration counts = retentionAt(entryTimeMillis);
@@ -102,12 +108,12 @@ public record TopicView(
         return type == TopicType.FIFO;
     }
 
-    /** Returns the id of the queue that stores all messages of a message group. */
+    /** Returns the id of the queue that stores all messages whose message group (ordering key) has the given hash. */
     public int queueOfGroup(int groupHash) {
         return MessageGroupPartitioner.queueOf(groupHash, queuesOfGroups());
     }
 
-    /** Returns the number of queues that message groups are hashed over. */
+    /** Returns the number of queues over which message groups (ordering keys) are distributed by hash. */
     public int queuesOfGroups() {
         return groupQueues == 0 ? queueCount : groupQueues;
     }

@@ -16,8 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Sends admin requests to the client ports. A request is retried until the timeout, even after an unknown outcome, so
- * it must be idempotent. Futures fail with a {@link CallFailure}. Immutable.
+ * Sends admin requests to brokers, through the port that ordinary clients use. A request is retried until the timeout,
+ * even if an earlier attempt may have taken effect, so it must be idempotent. Futures fail with a {@link CallFailure}.
+ * Immutable.
  */
 public record AdminCalls(ClusterLink link, RequestHeaderSigner identity, Duration timeout) {
 
@@ -103,8 +104,8 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner identity, Duratio
     }
 
     /**
-     * Returns whether a list response lacks its statistics, as it does while the broker group has no leader. Using such
-     * a response would wrongly report a lag of 0.
+     * Returns whether a response that lists topics or consumer groups lacks their statistics, which happens while the
+     * broker group has no leader. Using such a response would wrongly report a lag of 0.
      */
     private static boolean lacksFigures(Message answer) {
         return (answer instanceof ListTopicsResponse topics && topics.getFiguresCount() < topics.getTopicsCount())
@@ -115,7 +116,10 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner identity, Duratio
         return Status.newBuilder().setCode(code).setMessage(message).build();
     }
 
-    /** Completes when the route matches, or after two seconds. This client's producers then use that route. */
+    /**
+     * Polls the topic's route until it satisfies {@code wanted}, and gives up without an error after two seconds. The
+     * lookups also update the cached route that this client's producers use.
+     */
     public CompletableFuture<Void> routed(String topic, Predicate<TopicRoute> wanted) {
         return routed(topic, wanted, link.nanoTime() + ROUTE_PATIENCE.toNanos());
     }

@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class BrokerGroupReplicas {
 
     /**
-     * The number of unanswered leader lookups, at 500 ms each, after which the broker group counts as down. Lookups are
-     * counted because a connection to a powered-off machine appears open for much longer. A lower limit would mistake a
-     * slowly starting broker group for a failed one, and the failover would duplicate messages.
+     * The number of consecutive unanswered leader lookups, with a timeout of 500 ms each, after which the client treats
+     * the broker group as down. Connection state is not enough, because a connection to a powered-off machine appears
+     * open for much longer. A lower limit would mistake a slowly starting broker group for a failed one, and resending
+     * to another group would duplicate messages.
      */
     private static final int UNANSWERED_MAX = 10;
 
@@ -35,7 +36,10 @@ final class BrokerGroupReplicas {
     private volatile List<HostPort> replicas = List.of();
     private volatile @Nullable HostPort leader;
 
-    /** How long the group's own replicas have reported no leader, or a negative value while they report one. */
+    /**
+     * How long this broker group's replicas have been reporting that there is no leader. Negative if the latest report
+     * named a leader.
+     */
     private volatile long leaderlessNanos = -1;
 
     private long leaderlessSinceNanos;
@@ -56,8 +60,8 @@ final class BrokerGroupReplicas {
     }
 
     /**
-     * Returns the highest version of the batch format that a replica has reported to support, or 0 before the first
-     * report.
+     * Returns the highest version of the message batch format that any replica of this broker group has reported as
+     * supported, or 0 before the first report.
      */
     int batchVersion() {
         return batchVersion;
@@ -108,10 +112,10 @@ final class BrokerGroupReplicas {
     }
 
     /**
-     * Applies a server's view of the leadership. A lower term of the same group is ignored, because it comes from a
-     * partitioned or removed replica.
+     * Updates the known leader and Raft term from a server's description of this broker group. A description with an
+     * older term is ignored, because it comes from a partitioned or removed replica.
      *
-     * @return false if the view was stale
+     * @return false if the description was ignored
      */
     synchronized boolean learn(GroupView view, ConnectionPool connections) {
         boolean sameGroup = view.getGroupUuid().equals(groupUuid);
@@ -141,7 +145,10 @@ final class BrokerGroupReplicas {
         }
     }
 
-    /** Picks an untried server, preferring the leader, then connected servers, then those not known to be broken. */
+    /**
+     * Picks the replica for the next attempt of a request, excluding those in {@code tried}. Prefers the leader, then
+     * replicas with an open connection, then replicas whose connection has not failed.
+     */
     Optional<HostPort> pick(Set<HostPort> tried, ConnectionPool connections) {
         HostPort known = leader;
         if (known != null && !tried.contains(known) && !connections.isBroken(known)) {
@@ -150,7 +157,10 @@ final class BrokerGroupReplicas {
         return pick(replicas, rotor, tried, connections);
     }
 
-    /** Like {@link #pick}, but does not prefer the leader. */
+    /**
+     * Picks a replica that is not in {@code others}. Prefers replicas with a working connection, and gives the leader
+     * no priority.
+     */
     Optional<HostPort> anyBut(Set<HostPort> others, ConnectionPool connections) {
         return pick(replicas, rotor, others, connections);
     }

@@ -40,9 +40,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains the sessions of one producer or consumer with its broker groups. It sends the client's settings on a
- * telemetry stream that is reopened after failures, a heartbeat every 10 s, and a termination notice. No operation
- * waits for a session: the client uses defaults until the server's settings arrive. Thread-safe.
+ * Keeps one producer or consumer registered with each broker group that it uses; such a registration is called a
+ * session. The client sends its settings on RocketMQ's bidirectional Telemetry gRPC stream, which is reopened after
+ * failures. It also sends a heartbeat every 10 s, and a termination notice on close. No operation waits for a session:
+ * the client uses defaults until the broker's settings arrive. Thread-safe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class BrokerSessions implements AutoCloseable {
@@ -64,13 +65,19 @@ public final class BrokerSessions implements AutoCloseable {
             return Optional.empty();
         }
 
-        /** Returns the owner's settings, without the fields that all clients have in common. */
+        /**
+         * Returns the settings that are specific to this producer or consumer, such as its topics. The caller adds the
+         * fields that all clients send.
+         */
         Settings.Builder settings();
 
         /** Applies the settings that the server sent. Called on a network thread. */
         void configured(Settings settings);
 
-        /** Passes a test message to the listener, and returns the result. */
+        /**
+         * Handles a broker's request to verify a consumer: passes the enclosed test message to the consumer's listener,
+         * and returns the listener's result.
+         */
         default CompletableFuture<Status> verify(VerifyMessageCommand command) {
             return CompletableFuture.completedFuture(
                     Status.newBuilder().setCode(Code.NOT_IMPLEMENTED).build());
@@ -106,7 +113,10 @@ public final class BrokerSessions implements AutoCloseable {
         }
     }
 
-    /** Resends the settings to all broker groups, for example because the list of topics changed. */
+    /**
+     * Sends this client's settings again to every broker group with which it has a session, for example because its
+     * list of topics changed.
+     */
     public void repeatSettings() {
         streams.values().forEach(GroupSession::sendSettings);
     }
@@ -132,7 +142,10 @@ public final class BrokerSessions implements AutoCloseable {
         }
     }
 
-    /** Notifies the brokers of the termination, so that a consumer's messages in flight are redelivered promptly. */
+    /**
+     * Tells the brokers that this producer or consumer is closing, so that a consumer's unacknowledged messages are
+     * redelivered promptly. Then closes all sessions.
+     */
     @Override
     public void close() {
         if (closed) {
@@ -191,11 +204,14 @@ public final class BrokerSessions implements AutoCloseable {
                 .build();
     }
 
-    /** The session with one broker group. Its call is reopened shortly after it ends, and by each heartbeat. */
+    /**
+     * The session with one broker group, carried by a bidirectional Telemetry gRPC stream. If the stream ends, it is
+     * reopened after a short delay, or at the next heartbeat.
+     */
     private final class GroupSession {
         private final String brokerGroup;
 
-        // Guarded by this.
+        // The open Telemetry stream, or null if there is none. Guarded by this object's monitor.
         private @Nullable TelemetryCall call;
         private boolean ended;
 
@@ -203,7 +219,10 @@ public final class BrokerSessions implements AutoCloseable {
             this.brokerGroup = brokerGroup;
         }
 
-        /** Opens the telemetry call, unless it is already open. */
+        /**
+         * Opens the Telemetry gRPC stream to a replica and sends the client's settings on it, unless the stream is
+         * already open.
+         */
         void open() {
             synchronized (this) {
                 if (call != null || ended || link.isClosed()) {
@@ -280,7 +299,10 @@ public final class BrokerSessions implements AutoCloseable {
         }
     }
 
-    /** The telemetry call to one server. */
+    /**
+     * One Telemetry gRPC stream to one broker, on which the client sends its settings and receives the broker's
+     * commands.
+     */
     private final class TelemetryCall implements GrpcCall.Listener<TelemetryCommand> {
         private final GroupSession stream;
         private final GrpcCall<TelemetryCommand, TelemetryCommand> call;

@@ -41,17 +41,26 @@ public final class CallFailure extends RuntimeException {
         this.followsUnknownOutcome = followsUnknownOutcome;
     }
 
-    /** Returns this failure, marked with whether an earlier attempt of the request had an unknown outcome. */
+    /**
+     * Returns a copy of this failure that also records that an earlier attempt of the same request may have taken
+     * effect. Returns this failure unchanged if {@code unknownOutcome} is false.
+     */
     CallFailure following(boolean unknownOutcome) {
         return unknownOutcome ? new CallFailure(kind, code, getMessage(), true) : this;
     }
 
-    /** Returns whether any attempt may have taken effect. A rejection proves nothing about earlier attempts. */
+    /**
+     * Returns whether any attempt of the failed request may have taken effect. This can be true even if the last
+     * attempt was rejected, because an earlier attempt may have timed out.
+     */
     public boolean mayHaveTakenEffect() {
         return followsUnknownOutcome || kind == Kind.UNKNOWN_OUTCOME;
     }
 
-    /** Returns whether a server rejected the last attempt with a status code that rules out a plain retry. */
+    /**
+     * Returns whether a server rejected the request's last attempt with a permanent error code, so that resending the
+     * same request is pointless.
+     */
     public boolean isRejection() {
         return kind == Kind.REFUSED && code != 0;
     }

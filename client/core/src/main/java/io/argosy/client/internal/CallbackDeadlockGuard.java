@@ -9,8 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Tracks which threads are inside a client callback. Blocking there would deadlock the thread that delivers the
- * response, so blocking calls throw instead.
+ * Tracks which threads are running an application callback, such as a send listener. A blocking client call from such a
+ * callback would deadlock, because it blocks the thread that must deliver its response. Blocking calls therefore check
+ * this class and throw instead.
  */
 public final class CallbackDeadlockGuard {
 
@@ -35,8 +36,9 @@ public final class CallbackDeadlockGuard {
     }
 
     /**
-     * Runs the task immediately, or after the current callback if there is one. All outcomes of a batch are reported in
-     * one callback, so the requests that they trigger can be batched.
+     * Runs the task now or, if this thread is inside an application callback, when that callback returns. All send
+     * results of a batch are reported within one callback, so deferring lets the requests that they trigger be
+     * combined.
      */
     public static void defer(Runnable task) {
         if (inside()) {

@@ -12,7 +12,10 @@ public interface ClientScheduler {
         return ticker().nanoTime();
     }
 
-    /** Runs the task after the delay, even after {@link #stop}, because operations in progress must complete. */
+    /**
+     * Runs the task once after the delay. The task runs even if {@link #stop} has been called, because operations in
+     * progress rely on such tasks to complete.
+     */
     void after(long delayNanos, Runnable task);
 
     /** Runs the task periodically, until the returned action is run or {@link #stop} is called. */

@@ -84,7 +84,10 @@ public final class ClusterLink implements AutoCloseable {
         return afterNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis), task);
     }
 
-    /** Like {@link #after}, with the delay in nanoseconds. */
+    /**
+     * Schedules the task on the timer thread, with the delay in nanoseconds. Returns false, without scheduling the
+     * task, if the client is closed.
+     */
     public boolean afterNanos(long delayNanos, Runnable task) {
         if (closed) {
             return false;
@@ -93,7 +96,10 @@ public final class ClusterLink implements AutoCloseable {
         return true;
     }
 
-    /** Schedules the task on the timer thread even if the client is closed, because a caller may await its outcome. */
+    /**
+     * Schedules the task on the timer thread. Unlike {@code after}, this works even once the client is closed, because
+     * a caller may be blocked waiting for a result that the task delivers.
+     */
     void later(long delayNanos, Runnable task) {
         scheduler.after(delayNanos, task);
     }
@@ -139,7 +145,10 @@ public final class ClusterLink implements AutoCloseable {
         new FailoverCall<>(this, spec, deadlineNanos, reply).attempt();
     }
 
-    /** Like {@link #call}, but returns a future that fails for any status other than OK and MULTIPLE_RESULTS. */
+    /**
+     * Sends an idempotent request with failover, like {@link #call}, and returns a future of the response. The future
+     * fails if the response has any status other than OK or MULTIPLE_RESULTS.
+     */
     public <Q, R> CompletableFuture<R> request(
             RequestTarget target,
             MethodDescriptor<Q, R> method,
@@ -184,7 +193,10 @@ public final class ClusterLink implements AutoCloseable {
 
     // --- Server selection.
 
-    /** Returns the server for the next attempt, or empty if all were tried. */
+    /**
+     * Picks the server for a request's next attempt, excluding those in {@code tried}. Returns empty if all servers
+     * were tried.
+     */
     Optional<HostPort> pick(RequestTarget target, Set<HostPort> tried) {
         if (target instanceof RequestTarget.Group wanted) {
             return leaders.pick(wanted.name(), tried);
@@ -204,7 +216,10 @@ public final class ClusterLink implements AutoCloseable {
         return leaders.leader(group);
     }
 
-    /** Returns the UUID that distinguishes the broker group from a later one of the same name; empty if unknown. */
+    /**
+     * Returns the broker group's UUID, or empty bytes if it is not known yet. The UUID changes if the group is deleted
+     * and created again under the same name.
+     */
     public ByteString uuid(String group) {
         return leaders.uuid(group);
     }
@@ -223,15 +238,18 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /**
-     * Returns whether the broker group accepts version 2 of the batch format. The client learns this shortly after it
-     * first sees the broker group in a route, or seconds after the group's feature level is raised. Once true, the
-     * result stays true. The check is cheap.
+     * Returns whether the broker group accepts version 2 of the batch format, which delayed and transactional batches
+     * need. The client learns this shortly after it first sees the group in a route, or seconds after the group's
+     * feature level is raised. Once true, the result stays true. This method is cheap.
      */
     public boolean takesBatchVersion2(String group) {
         return leaders.batchVersion(group) >= CompactBatch.VERSION_2;
     }
 
-    /** Stops preferring a failed or unresponsive server, until a server reports it as the leader again. */
+    /**
+     * Stops treating a failed or unresponsive server as its broker group's leader, until a later leader lookup names
+     * that server again.
+     */
     void distrust(RequestTarget target, HostPort server) {
         if (target instanceof RequestTarget.Group wanted) {
             leaders.distrust(wanted.name(), server);
@@ -250,9 +268,9 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /**
-     * Tries one server after another until one describes the cluster, or fails with the last server's error. The time
-     * is divided among the remaining servers, so a single server gets all of it: on a busy machine, a process that has
-     * just started needs seconds for its first call.
+     * Requests the cluster description from one server after another until one responds, or fails with the last
+     * server's error. The timeout is divided among the servers not yet tried. A lone server gets the whole timeout,
+     * because a newly started process on a busy machine needs seconds for its first call.
      */
     public CompletableFuture<DescribeClusterResponse> describeCluster(Duration timeout) {
         return describeCluster(new HashSet<>(), nanoTime() + timeout.toNanos());
@@ -291,7 +309,10 @@ public final class ClusterLink implements AutoCloseable {
         return routes.route(topic, timeout);
     }
 
-    /** Adds a listener that gets every fetched route on a network thread. An unchanged route is the same object. */
+    /**
+     * Registers a listener that is called, on a network thread, with every topic route that this client fetches. If a
+     * route has not changed, the listener gets the same object as before.
+     */
     public void onRoute(Consumer<TopicRoute> listener) {
         routes.listen(listener);
     }
@@ -313,7 +334,10 @@ public final class ClusterLink implements AutoCloseable {
         return routes;
     }
 
-    /** Closes the connections. Calls in flight fail, with CLOSED if they would otherwise have been retried. */
+    /**
+     * Closes all connections, which fails the RPCs in flight. RPCs that would otherwise have been retried fail with the
+     * failure kind {@code CLOSED}.
+     */
     @Override
     public void close() {
         closed = true;

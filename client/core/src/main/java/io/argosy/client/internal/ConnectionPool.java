@@ -11,15 +11,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Keeps one connection per server. Reports a lost connection immediately, and reconnects at a fixed interval, because
- * gRPC's own backoff grows to two minutes, during which requests would have to be forwarded by another replica.
+ * Keeps one gRPC connection per server, and reports a lost connection immediately. Failed connections are retried at a
+ * fixed interval, because gRPC's own backoff grows to two minutes. During that time, requests for a recovered leader
+ * would take a detour through another replica.
  */
 final class ConnectionPool {
 
     private final ChannelFactory dialer;
     private final Consumer<HostPort> onLost;
     private final Map<HostPort, ManagedChannel> channels = new ConcurrentHashMap<>();
-    /** The servers whose connection failed and has not been ready since, even if a reconnect is in progress. */
+    /**
+     * The servers whose connection has failed and has not yet been reestablished. A server stays in this set while a
+     * reconnect is in progress.
+     */
     private final Set<HostPort> down = ConcurrentHashMap.newKeySet();
 
     private volatile boolean closed;

@@ -12,9 +12,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A unary call that fails over to another server when a connection fails, and retries with backoff when all servers
- * fail or one returns a retryable error, until its deadline. The request must be idempotent. The fields need no lock:
- * attempts are sequential, and each hand-off between threads goes through the call or the timer.
+ * A unary RPC that is retried until its deadline, so the request must be idempotent. If a connection fails, the call
+ * tries another server at once. If all servers have failed, or one returns a retryable error, the call backs off first.
+ * The fields need no lock: attempts never overlap, and gRPC or the timer orders each hand-off between threads.
  */
 final class FailoverCall<Q, R> {
 
@@ -74,7 +74,10 @@ final class FailoverCall<Q, R> {
         link.later(Math.min(leftNanos, link.backoffMillis(round++) * 1_000_000), this::attempt);
     }
 
-    /** Reports the failure asynchronously, because the caller may still be inside the method that started the call. */
+    /**
+     * Reports the failure to the callback on the timer thread. Calling it directly could run the callback before the
+     * method that started the RPC has returned.
+     */
     private void fail(CallFailure failure) {
         link.later(0, () -> reply.failed(failure));
     }
@@ -129,7 +132,8 @@ final class FailoverCall<Q, R> {
         }
 
         /**
-         * Fails the call. Admin RPCs are rejected with a gRPC status, which does not mean that the server is unhealthy.
+         * Fails the RPC without a retry, after an authentication or permission error. Admin RPCs report these errors as
+         * a gRPC status, which for them does not indicate an unhealthy server.
          */
         private void reject(Code code, Status status) {
             fail(new CallFailure(
@@ -156,7 +160,8 @@ final class FailoverCall<Q, R> {
 
         private void broken(Status status) {
             if (last == null || status.getCode() != Status.Code.DEADLINE_EXCEEDED) {
-                // A timeout is less informative than the earlier failure that used up the time.
+                // Record this error for the final report. A timeout does not replace an earlier error, which usually
+                // says more about the cause.
                 last = link.notReachable(server, status);
             }
             if (status.getCode() != Status.Code.UNIMPLEMENTED) {

@@ -17,13 +17,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Fetch stream from one consumer to one broker group. Any replica can serve it, so pending requests are resent to
- * another replica when the stream fails or is unresponsive, or when a replica lacks a message. The leader is preferred,
- * because it learns of new messages first. Thread-safe; replies run without the lock, on a network thread or the timer
- * thread.
+ * Sends one consumer's fetch requests to one broker group, over a bidirectional gRPC stream. Any replica can serve
+ * fetches, but the leader is preferred, because it learns of new messages first. Unanswered requests are resent to
+ * another replica if the stream fails or is unresponsive, or if the replica lacks a message. Thread-safe; response
+ * callbacks run without the lock, on a network thread or the timer thread.
  *
- * <p>{@link #open} owns each request until its response arrives, and a new stream resends all of them. While requests
- * are pending, {@link #checkStream} ensures that there is a responsive stream.
+ * <p>Each request stays in the {@link #open} map until its response arrives, and a new stream resends everything in
+ * that map. While the map is not empty, {@link #checkStream} periodically ensures that there is a responsive stream.
  */
 public final class FetchStreamClient implements AutoCloseable {
 
@@ -40,7 +40,10 @@ public final class FetchStreamClient implements AutoCloseable {
     private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     /** How long a replica is avoided after it lacked a message or returned corrupt data. */
     private static final long AVOID_NANOS = TimeUnit.SECONDS.toNanos(10);
-    /** The number of times that replicas may report a message as missing before it counts as lost. */
+    /**
+     * How many times a fetch request may be answered with "this replica lacks the message" before the client stops
+     * trying other replicas and passes the error on.
+     */
     private static final int LACKING_MAX = 9;
 
     private final ClusterLink link;
@@ -48,10 +51,14 @@ public final class FetchStreamClient implements AutoCloseable {
     private final RequestHeaderSigner identity;
     private final RecurringCheck sweep;
 
-    // Guarded by this.
+    // The fetch requests that await a response, by correlation ID. This field and those below are guarded by this
+    // object's monitor.
     private final Map<Long, PendingFetch> open = new LinkedHashMap<>();
     private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
-    /** The current stream. If it is null, the next one is opened at {@link #reopenNanos}. */
+    /**
+     * The open Fetch gRPC stream, or null if there is none. While it is null, the next stream is opened no earlier than
+     * {@link #reopenNanos}.
+     */
     private @Nullable Stream stream;
 
     private long reopenNanos;
@@ -65,7 +72,7 @@ public final class FetchStreamClient implements AutoCloseable {
         private final long correlation;
         private final FetchRequest request;
         private final ResponseCallback<ParsedFetchResponse> reply;
-        /** The number of times that a replica reported the message as missing. */
+        /** How many times a replica has answered this request by saying that it lacks the requested message. */
         private int lacking;
 
         private PendingFetch(long correlation, FetchRequest request, ResponseCallback<ParsedFetchResponse> reply) {
@@ -109,12 +116,15 @@ public final class FetchStreamClient implements AutoCloseable {
         return fetch;
     }
 
-    /** Cancels a request. Its reply is not invoked, unless that is already in progress. */
+    /** Cancels a fetch request. The request's callback will not be invoked, unless the invocation has already begun. */
     public synchronized void forget(PendingFetch fetch) {
         open.remove(fetch.correlation);
     }
 
-    /** Switches to another replica for a while, because the current one returned corrupt data. */
+    /**
+     * Moves fetching to another replica, and avoids the current replica for a while. Called when the current replica
+     * has returned corrupt data.
+     */
     public synchronized void distrustServer() {
         if (stream != null) {
             abandon(stream, true, 0);
@@ -132,7 +142,10 @@ public final class FetchStreamClient implements AutoCloseable {
 
     // --- Called with the lock held.
 
-    /** Closes the stream, so that the pending requests are resent on a new one. */
+    /**
+     * Closes the given gRPC stream. The unanswered fetch requests are resent on a new stream, which opens after
+     * {@code waitNanos}.
+     */
     private void abandon(Stream left, boolean avoid, long waitNanos) {
         if (avoid) {
             avoidedUntilNanos.put(left.server, link.nanoTime() + AVOID_NANOS);
@@ -202,7 +215,10 @@ public final class FetchStreamClient implements AutoCloseable {
         return link.nanoTime() - current.waitingNanos >= patienceNanos;
     }
 
-    /** Returns whether another replica is now the leader, and therefore learns of new messages first. */
+    /**
+     * Returns whether this stream should move to the leader because it is connected to another replica. The leader is
+     * preferred because it learns of new messages first.
+     */
     private boolean isBehind(Stream current) {
         Optional<HostPort> leader = link.leader(group.name());
         return leader.isPresent()
@@ -210,7 +226,10 @@ public final class FetchStreamClient implements AutoCloseable {
                 && !avoided().contains(leader.get());
     }
 
-    /** Returns the request that the response completes, or empty if it was canceled or is resent to another replica. */
+    /**
+     * Matches a fetch response to its request and returns that request. Returns empty if the response should be
+     * ignored, because the request was canceled or will be resent to another replica.
+     */
     private synchronized Optional<PendingFetch> answered(Stream from, ParsedFetchResponse answer) {
         PendingFetch fetch = open.get(answer.correlation());
         if (stream != from || fetch == null) {
@@ -253,12 +272,15 @@ public final class FetchStreamClient implements AutoCloseable {
         }
     }
 
-    /** One Fetch call to one replica. */
+    /** One bidirectional Fetch gRPC stream to one replica. */
     private final class Stream implements GrpcCall.Listener<ParsedFetchResponse> {
 
         private final HostPort server;
         private final GrpcCall<FetchRequest, ParsedFetchResponse> call;
-        /** The time since which a response has been outstanding, if one is. Guarded by the lock. */
+        /**
+         * The time at which this stream began to wait for its next response, used to detect an unresponsive replica.
+         * Guarded by the enclosing object's monitor.
+         */
         private long waitingNanos = link.nanoTime();
 
         Stream(HostPort server) {

@@ -27,7 +27,10 @@ final class GrpcCall<Q, R> {
 
     private static final Logger log = LoggerFactory.getLogger(GrpcCall.class);
 
-    /** Whether the current thread is inside a gRPC method on behalf of any call. */
+    /**
+     * Whether the current thread is inside a gRPC library method that some {@code GrpcCall} invoked. If so, listener
+     * callbacks are deferred, so that they never run inside their caller.
+     */
     private static final ThreadLocal<Boolean> INSIDE = ThreadLocal.withInitial(() -> false);
 
     /**
@@ -51,17 +54,17 @@ final class GrpcCall<Q, R> {
             HostPort server, MethodDescriptor<Q, R> method, CallOptions options, RequestHeaderSigner identity) {}
 
     /**
-     * The state of the underlying gRPC call. {@link #start} moves NEW to OPEN, {@link #halfClose} moves OPEN to FINISHED,
-     * and {@link #end} moves any state to LEFT.
+     * The state of the underlying gRPC call. It begins as NEW, becomes OPEN in {@link #start}, and FINISHED in
+     * {@link #halfClose}. From any state, {@link #end} cancels the call and makes it LEFT.
      */
     private enum State {
-        /** Not started yet. */
+        /** The gRPC call has not been started yet. */
         NEW,
-        /** Started; all operations are allowed. */
+        /** The gRPC call has started, and requests can be sent. */
         OPEN,
-        /** Half-closed; no more requests can be sent. */
+        /** The gRPC call is half-closed: no more requests can be sent, but responses can still arrive. */
         FINISHED,
-        /** Canceled; no operation is allowed. */
+        /** The gRPC call was canceled, and all further operations on it are ignored. */
         LEFT
     }
 
@@ -69,13 +72,19 @@ final class GrpcCall<Q, R> {
     private final Spec<Q, R> spec;
     private final Listener<R> listener;
 
-    /** Serializes the operations on the gRPC call, and guards the next two fields. */
+    /**
+     * Runs the operations on the underlying gRPC call one at a time, and thereby guards the {@code state} and
+     * {@code call} fields.
+     */
     private final SynchronizationContext steps = new SynchronizationContext((thread, failure) -> grpcThrew(failure));
 
     private State state = State.NEW;
     private @Nullable ClientCall<Q, R> call;
 
-    /** Serializes the listener's callbacks, and guards {@link #over}. */
+    /**
+     * Runs the listener's callbacks one at a time, and thereby guards the {@link #over} flag, which records that the
+     * call has ended.
+     */
     private final SynchronizationContext events =
             new SynchronizationContext((thread, failure) -> listenerThrew(failure));
 
@@ -127,18 +136,22 @@ final class GrpcCall<Q, R> {
         });
     }
 
-    /** Allows one more response (flow control). */
+    /** Tells gRPC's flow control that the listener is ready for one more response. */
     void requestNext() {
         step(now -> now != State.LEFT, open -> open.request(1));
     }
 
-    /** Cancels the call. The listener gets this status after this method returns, whatever gRPC reports. */
+    /**
+     * Cancels the gRPC call. After this method has returned, the listener's {@code ended} method is called with the
+     * given status instead of the status that gRPC reports.
+     */
     void end(Status status) {
         step(now -> now != State.LEFT, open -> {
             state = State.LEFT;
             open.cancel(status.getDescription(), status.getCause());
         });
-        // Set the final state separately, because the step above is skipped if the call never started.
+        // Mark the call as canceled in a separate step, because the cancellation step above is skipped if the call
+        // never started.
         steps.execute(() -> state = State.LEFT);
         events.executeLater(() -> over(status));
         link.later(0, events::drain);

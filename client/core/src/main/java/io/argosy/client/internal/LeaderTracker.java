@@ -43,10 +43,16 @@ final class LeaderTracker {
     private final RequestHeaderSigner identity;
     private final Map<String, BrokerGroupReplicas> groups = new ConcurrentHashMap<>();
     private final Set<String> searching = ConcurrentHashMap.newKeySet();
-    /** The broker groups with a {@link #recheck} lookup in flight. One lookup serves all rejected requests. */
+    /**
+     * The broker groups for which a leader lookup started by {@link #recheck} is in flight. This limits each group to
+     * one such lookup, however many requests fail at once.
+     */
     private final Set<String> rechecking = ConcurrentHashMap.newKeySet();
 
-    /** The broker groups that are down and unknown to the last server that responded. */
+    /**
+     * The broker groups that may have left the cluster: they are unreachable, and the latest cluster description does
+     * not list them.
+     */
     private final Set<String> missed = ConcurrentHashMap.newKeySet();
 
     private final UnresponsiveLeaderDetector silence;
@@ -62,7 +68,10 @@ final class LeaderTracker {
         return groups.computeIfAbsent(name, BrokerGroupReplicas::new);
     }
 
-    /** Returns the server for the next attempt, or empty if all were tried. */
+    /**
+     * Picks the replica for a request's next attempt, excluding those in {@code tried}. Returns empty if all replicas
+     * were tried.
+     */
     Optional<HostPort> pick(String group, Set<HostPort> tried) {
         return group(group).pick(tried, link.connections());
     }
@@ -86,7 +95,10 @@ final class LeaderTracker {
         return group.isUnresponsive() || down == replicas.size() || group.lacksMajority(down);
     }
 
-    /** Returns the UUID that distinguishes the broker group from a later one of the same name; empty if unknown. */
+    /**
+     * Returns the broker group's UUID, or empty bytes if it is not known yet. The UUID changes if the group is deleted
+     * and created again under the same name.
+     */
     ByteString uuid(String name) {
         return group(name).uuid();
     }
@@ -108,7 +120,10 @@ final class LeaderTracker {
 
     // --- Signs of a leader change.
 
-    /** Stops preferring a failed or unresponsive server, until a server reports it as the leader again. */
+    /**
+     * Stops treating a failed or unresponsive server as its broker group's leader, and starts looking for the leader. A
+     * later lookup may name the same server again.
+     */
     void distrust(String name, HostPort server) {
         BrokerGroupReplicas group = group(name);
         group.distrust(server);
@@ -132,16 +147,16 @@ final class LeaderTracker {
         }
     }
 
-    /** Returns whether another server is known to be the leader of the broker group. */
+    /** Returns whether this client knows that the broker group's leader is a server other than {@code server}. */
     boolean isReplaced(String group, HostPort server) {
         Optional<HostPort> leader = leader(group);
         return leader.isPresent() && !leader.get().equals(server);
     }
 
     /**
-     * Asks another replica who the leader is, because the server {@code silent} does not respond. The client keeps
-     * using a silent follower: it may only be waiting for the leader's response to a forwarded request, and any other
-     * follower would wait too.
+     * Asks another replica who the leader is, because the server {@code silent} does not respond. The client does not
+     * move away from an unresponsive follower: that follower may just be waiting for the leader to answer a forwarded
+     * request, as any other follower would.
      */
     void askOthers(String name, HostPort silent) {
         group(name)
@@ -207,7 +222,11 @@ final class LeaderTracker {
         learn(cluster);
     }
 
-    /** Applies a lookup's response. Only a broker group's own replicas know for certain that it has no leader. */
+    /**
+     * Updates the known leaders from the cluster description that {@code server} returned. Whether the group
+     * {@code asked} has a leader is recorded only if that server is one of the group's replicas, because other servers
+     * cannot be sure.
+     */
     private void learn(DescribeClusterResponse cluster, BrokerGroupReplicas asked, HostPort server) {
         learn(cluster);
         if (asked.replicas().contains(server)) {
@@ -241,8 +260,9 @@ final class LeaderTracker {
     }
 
     /**
-     * Handles a broker group that may have left the cluster. Once no route contains it, the client stops polling it,
-     * until it appears in a route again.
+     * Handles an unreachable broker group that the latest cluster description does not list. If a topic's route still
+     * contains the group, that route is refreshed. Otherwise the client stops polling the group until it appears in a
+     * route again.
      */
     private void handleMissing(BrokerGroupReplicas group) {
         List<String> topics = link.routes().topicsIn(group.name());

@@ -12,8 +12,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Propagates trace context with OpenTelemetry, and is loaded only if that is on the class path. It never reads the
- * global OpenTelemetry instance, because that would prevent the application from setting its own later.
+ * Propagates trace context through messages with OpenTelemetry. This class is loaded only if OpenTelemetry is on the
+ * class path. It never reads the global OpenTelemetry instance, because reading it would prevent the application from
+ * setting that instance later.
  */
 final class OpenTelemetryPropagator implements TracePropagator {
 

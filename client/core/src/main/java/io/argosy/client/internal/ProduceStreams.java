@@ -25,25 +25,29 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers one producer's batches to the broker group leaders, over one lazily opened stream per server. A batch is in
- * flight to one server at a time. If that server fails, is unresponsive or names another leader, the batch is resent
- * unchanged, so that it is deduplicated, until its deadline. Thread-safe.
+ * Sends one producer's batches to the leaders of broker groups, over one lazily opened gRPC stream per server. A batch
+ * is in flight to one server at a time. If that server fails, is unresponsive or names another leader, the batch is
+ * resent until its deadline. It is resent unchanged, so that brokers can deduplicate it. Thread-safe.
  *
- * <p>{@link #open} owns each batch from {@link #send} until its outcome; streams only carry batches. A batch that is on
- * no stream waits in that set for its next attempt, so detaching it from a stream is enough to have it resent, and
- * {@link #checkBatches} sees every batch. All decisions are made under the lock. It is safe to use a {@link GrpcCall} there,
- * because its methods run no callbacks. Outcomes are reported outside the lock.
+ * <p>Each batch stays in the {@link #open} set from {@link #send} until it succeeds or fails, whether or not a stream
+ * is carrying it. {@link #checkBatches} periodically resends the batches in that set that are on no stream, so taking a
+ * batch off its stream is enough to have it resent. All decisions are made under the lock. Calling a {@link GrpcCall}
+ * under the lock is safe, because its methods run no callbacks. Results are reported outside the lock.
  */
 public final class ProduceStreams implements AutoCloseable {
 
-    /** The interval at which batches in flight are checked. No timer runs while there are none. */
+    /**
+     * The interval at which unacknowledged batches are checked for timeouts and due retries. The timer runs only while
+     * such batches exist.
+     */
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ClusterLink link;
     private final RequestHeaderSigner identity;
     private final RecurringCheck sweep;
 
-    // Guarded by this.
+    // The batches that have neither succeeded nor failed yet. This field and those below are guarded by this object's
+    // monitor.
     private final Set<PendingBatch> open = new LinkedHashSet<>();
     private final Map<HostPort, Stream> streams = new HashMap<>();
     private boolean closed;
@@ -54,7 +58,10 @@ public final class ProduceStreams implements AutoCloseable {
         this.sweep = new RecurringCheck(link, this::checkBatches);
     }
 
-    /** Receives a batch's single outcome, on a network thread or the timer thread, never inside a caller's call. */
+    /**
+     * Receives the result of sending one batch, exactly once. It is called on a network thread or the timer thread, and
+     * never from within {@code send}.
+     */
     public interface BatchCallback {
 
         /**
@@ -68,23 +75,26 @@ public final class ProduceStreams implements AutoCloseable {
         void stored(long baseOffset, int topicId, boolean untouched);
 
         /**
-         * Called once all batches of a response have had their outcome reported, on the same thread as {@link #stored}.
-         * This lets the callback complete those batches together.
+         * Called after all batch results in one broker response have been reported, on the same thread as
+         * {@link #stored}. An implementation can use this to complete those batches together.
          */
         default void responseEnded() {}
 
         void failed(CallFailure failure);
 
-        /** Returns whether the batch should fail as if it had timed out. Polled periodically with the lock held. */
+        /**
+         * Returns whether the sender has given up on this batch, which then fails as if it had timed out. Polled
+         * periodically, with the {@code ProduceStreams} lock held.
+         */
         default boolean isAbandoned() {
             return false;
         }
     }
 
     /**
-     * A batch to send.
+     * A batch to send, with its target queue, deadline and result callback.
      *
-     * @param batch seals the batch; called once, inside {@link #send}, and the batch fails if it throws
+     * @param batch produces the encoded batch; it is called once, inside {@link #send}, and the send fails if it throws
      * @param deadlineNanos the deadline, in the time of {@link ClusterLink#nanoTime}
      */
     public record OutgoingBatch(
@@ -102,7 +112,7 @@ public final class ProduceStreams implements AutoCloseable {
             try {
                 deliveries.add(new PendingBatch(parcel, parcel.batch.get(), now));
             } catch (RuntimeException | LinkageError e) {
-                // Compression may need a library that is not on the class path.
+                // Encoding the batch failed, for example because the compression library is not on the class path.
                 CallFailure failure = new CallFailure(
                         Kind.REFUSED,
                         0,
@@ -123,7 +133,7 @@ public final class ProduceStreams implements AutoCloseable {
         sweep.within(link.isClosed() ? 0 : CHECK_NANOS);
     }
 
-    /** Closes the streams once the batches in flight have their outcomes. */
+    /** Closes the gRPC streams as soon as every batch in flight has succeeded or failed. */
     @Override
     public synchronized void close() {
         closed = true;
@@ -136,7 +146,10 @@ public final class ProduceStreams implements AutoCloseable {
         }
     }
 
-    /** A batch that has no outcome yet. Guarded by the lock of the enclosing class. */
+    /**
+     * A batch that has been submitted for sending and has neither succeeded nor failed yet. Guarded by the lock of the
+     * enclosing class.
+     */
     private static final class PendingBatch {
         private final OutgoingBatch parcel;
         private final SealedBatch batch;
@@ -147,10 +160,16 @@ public final class ProduceStreams implements AutoCloseable {
         private boolean maybeDone;
         private @Nullable CallFailure last;
 
-        /** The stream that carries the batch. If it is null, the batch waits until {@link #dueNanos}. */
+        /**
+         * The gRPC stream on which the batch is in flight, or null while the batch waits to be resent at
+         * {@link #dueNanos}.
+         */
         private @Nullable Stream stream;
 
-        /** The batch's correlation ID on its stream. */
+        /**
+         * The ID that matches the broker's response to this batch. It is unique within the gRPC stream that carries the
+         * batch.
+         */
         private long correlation;
 
         private long sentNanos;
@@ -192,7 +211,10 @@ public final class ProduceStreams implements AutoCloseable {
         sweep.within(waitNanos);
     }
 
-    /** Takes the batch off its stream and removes it. The caller must report the outcome, because no other code can. */
+    /**
+     * Stops tracking a batch that has succeeded or failed, and returns its callback. The caller must invoke that
+     * callback, because no other code will.
+     */
     private BatchCallback settle(PendingBatch delivery) {
         if (delivery.stream != null) {
             delivery.stream.detach(delivery);
@@ -204,7 +226,9 @@ public final class ProduceStreams implements AutoCloseable {
         return delivery.parcel.outcome;
     }
 
-    /** Removes the batch, and reports its failure asynchronously on the timer thread. */
+    /**
+     * Stops tracking the batch, and reports the failure to the batch's callback asynchronously, on the timer thread.
+     */
     private void fail(PendingBatch delivery, CallFailure failure) {
         BatchCallback outcome = settle(delivery);
         link.later(0, () -> outcome.failed(failure));
@@ -242,7 +266,8 @@ public final class ProduceStreams implements AutoCloseable {
     }
 
     /**
-     * Handles the result of one batch, with the lock held. Returns the action that reports the outcome, if it is final.
+     * Handles the broker's result for one batch. Returns an action that reports the result to the batch's callback, or
+     * empty if the batch will be retried or has already timed out. Called with the lock held.
      *
      * @param stored the list to which the batch's callback is added if the batch is stored
      */
@@ -315,14 +340,20 @@ public final class ProduceStreams implements AutoCloseable {
         }
     }
 
-    /** The stream to one server. It stays in {@link #streams} until it ends. Its fields are guarded by the lock. */
+    /**
+     * The bidirectional Produce gRPC stream to one server. It stays in the {@link #streams} map until it ends. Its
+     * fields are guarded by the enclosing object's monitor.
+     */
     private final class Stream implements GrpcCall.Listener<ProduceResponse> {
         private final HostPort server;
         private final GrpcCall<OutboundProduceRequest, ProduceResponse> call;
         private final Map<Long, PendingBatch> inFlight = new LinkedHashMap<>();
         private long correlations;
 
-        /** Present while a response is outstanding, even for batches that have timed out in the meantime. */
+        /**
+         * This stream's registration with the detector of unresponsive leaders. Present while the server owes a
+         * response, even if the batches concerned have since timed out.
+         */
         private Optional<UnresponsiveLeaderDetector.WatchedCall> owed = Optional.empty();
 
         private long owedSinceNanos;
@@ -373,7 +404,10 @@ public final class ProduceStreams implements AutoCloseable {
             owed = Optional.empty();
         }
 
-        /** Returns whether one batch has exceeded the timeout, or the server has sent no response for that long. */
+        /**
+         * Returns whether the server seems stuck: it has left a batch unanswered for {@code patienceNanos}, or has sent
+         * no response at all for that long while one was expected.
+         */
         boolean isUnresponsive(long now, long patienceNanos) {
             return (owed.isPresent() && now - owedSinceNanos >= patienceNanos)
                     || inFlight.values().stream().anyMatch(delivery -> now - delivery.sentNanos >= patienceNanos);
@@ -396,8 +430,8 @@ public final class ProduceStreams implements AutoCloseable {
                     }
                 }
             } finally {
-                // Report the outcomes collected so far even if a later one was malformed. Their batches are no longer
-                // tracked, so their senders would otherwise wait forever.
+                // Report the batch results collected so far, even if processing a later result threw. Those batches are
+                // no longer tracked, so their senders would otherwise wait forever.
                 reports.forEach(Runnable::run);
                 stored.forEach(BatchCallback::responseEnded);
             }

@@ -15,8 +15,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * An unparsed QueryRoute response. It lists up to 65,536 queues, and parsing them can block a network thread for 50 ms
- * or more. Most responses equal the previous one, so the bytes are compared first.
+ * The unparsed response to a topic route query. A route lists up to 65,536 queues, and parsing it can block a network
+ * thread for 50 ms or more. Most responses equal the previous one, so the client compares the bytes and parses only if
+ * they differ.
  */
 final class RawRouteResponse {
 

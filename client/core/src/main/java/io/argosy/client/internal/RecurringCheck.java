@@ -1,27 +1,33 @@
 package io.argosy.client.internal;
 
 /**
- * Runs a check on the timer thread for as long as there is work to monitor. Each run returns the delay until the next.
- * A check that throws is rescheduled, so that no work is forgotten.
+ * Repeatedly runs a monitoring task, such as a search for timed-out requests, on the timer thread for as long as there
+ * is something to monitor. Each run returns the delay until the next run. A task that throws is rescheduled too, so
+ * that monitoring does not stop.
  */
 final class RecurringCheck {
 
-    /** The result of a check when nothing is left to monitor. */
+    /**
+     * The delay that the monitoring task returns when nothing is left to monitor, so that no further run is scheduled.
+     */
     static final long NEVER = Long.MAX_VALUE;
 
     private static final long AGAIN_NANOS = 50_000_000;
 
-    /** The check, which runs on the timer thread. */
+    /** A monitoring task, such as a search for timed-out requests. It runs on the timer thread. */
     interface Check {
 
-        /** Returns the delay in nanoseconds until the next check, or {@link #NEVER}. {@link #within} can shorten it. */
+        /**
+         * Runs the task once, and returns the delay in nanoseconds until its next run, or {@link #NEVER} to stop. A
+         * call to {@link #within} can bring the next run forward.
+         */
         long check();
     }
 
     private final ClusterLink link;
     private final Check check;
 
-    // Guarded by this: whether a check is scheduled, and when it is due.
+    // Whether a run of the task is scheduled, at the time dueNanos. Both fields are guarded by this object's monitor.
     private boolean scheduled;
     private long dueNanos;
 
@@ -30,7 +36,10 @@ final class RecurringCheck {
         this.check = check;
     }
 
-    /** Ensures that the check runs within the given number of nanoseconds. */
+    /**
+     * Schedules the monitoring task to run after the given number of nanoseconds, unless it is already scheduled to run
+     * sooner.
+     */
     void within(long nanos) {
         long wantedNanos = link.nanoTime() + nanos;
         synchronized (this) {

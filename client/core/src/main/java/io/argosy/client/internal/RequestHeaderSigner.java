@@ -26,18 +26,21 @@ public final class RequestHeaderSigner {
     private static final Metadata.Key<String> PROTOCOL = ClientHeaders.key("x-mq-protocol");
     private static final DateTimeFormatter DATE_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-    /** How long a signature is reused. Servers tolerate hours of clock skew, so signing each call gains nothing. */
+    /**
+     * How long one request signature is reused for further requests. The signature covers only a timestamp, and servers
+     * tolerate hours of clock skew, so signing each request gains nothing.
+     */
     private static final long SIGNATURE_MILLIS = 60_000;
 
     /**
-     * The value of the language header that tells brokers that this client chooses queues itself and processes the
-     * messages of a response in order.
+     * The default value of the client-language request header. Brokers infer client behavior from that header: "JAVA"
+     * means that the client chooses queues itself and processes the messages of a response in order.
      */
     private static final String IN_ORDER = "JAVA";
 
     /**
-     * The value of the language header that tells brokers that this client processes the messages of a response
-     * concurrently. Brokers then put at most one message of each message group in a response.
+     * The value of the client-language request header for a consumer that processes the messages of a response
+     * concurrently. To preserve FIFO order, brokers then put at most one message of each message group into a response.
      */
     private static final String CONCURRENT = "ARGOSY";
 
@@ -60,7 +63,9 @@ public final class RequestHeaderSigner {
         this.clock = settings.clock();
     }
 
-    /** Returns the identity of a consumer that processes all messages of a response concurrently. */
+    /**
+     * Returns a signer whose headers tell brokers that the consumer processes all messages of a response concurrently.
+     */
     public static RequestHeaderSigner concurrent(String clientId, ClientSettings settings) {
         return new RequestHeaderSigner(clientId, CONCURRENT, settings);
     }

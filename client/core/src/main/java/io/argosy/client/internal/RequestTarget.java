@@ -6,7 +6,10 @@ public sealed interface RequestTarget {
     /** Any replica of a broker group, preferably the leader. */
     record Group(String name) implements RequestTarget {}
 
-    /** Any server: first the access points, then all known replicas. */
+    /**
+     * A target for requests that any server can answer. The configured bootstrap servers are tried first, then all
+     * known broker replicas.
+     */
     record AnyServer() implements RequestTarget {}
 
     AnyServer ANYONE = new AnyServer();

@@ -9,15 +9,21 @@ public interface ResponseCallback<R> {
 
     void failed(CallFailure failure);
 
-    /** Called when an attempt ends with an unknown outcome. A later rejection does not prove that it had no effect. */
+    /**
+     * Called when one attempt of the request ends without showing whether it took effect, for example by timing out.
+     * The request may then have taken effect even if a later attempt is rejected.
+     */
     default void onUnknownOutcome() {}
 
-    /** Returns whether the call should fail as if it had timed out. Checked before each attempt. */
+    /**
+     * Returns whether the caller has given up on the request, which then fails as if it had timed out. Checked before
+     * each attempt.
+     */
     default boolean isAbandoned() {
         return false;
     }
 
-    /** Returns a reply that passes the response or the failure to the given action. */
+    /** Returns a callback that passes a response to {@code onResponse} and a failure to {@code onFailure}. */
     static <R> ResponseCallback<R> of(Consumer<R> onResponse, Consumer<CallFailure> onFailure) {
         return new ResponseCallback<>() {
             @Override

@@ -51,7 +51,7 @@ final class RouteCache {
         }
     }
 
-    /** The topic and broker group of a reported queue count. */
+    /** The map key under which the cache remembers how many queues a broker group has reported for a topic. */
     private record QueueCountKey(String topic, String group) {}
 
     private record ReportedQueueCount(int queues, long askedNanos) {}
@@ -86,7 +86,10 @@ final class RouteCache {
         return asked;
     }
 
-    /** Retries while time remains, because the failed lookup may have been another caller's, with a shorter timeout. */
+    /**
+     * Starts a new route lookup after a shared lookup has failed, if this caller's deadline has not passed. The shared
+     * lookup may have been started by another caller with a shorter timeout.
+     */
     private CompletableFuture<TopicRoute> retry(String topic, long deadlineNanos, Throwable failure) {
         Throwable cause = CallFailure.unwrap(failure);
         long leftNanos = deadlineNanos - link.nanoTime();
@@ -121,7 +124,8 @@ final class RouteCache {
     }
 
     /**
-     * Refreshes the route if the queue count that a broker group reported differs from it. Cheap if nothing changed.
+     * Handles a broker group's report of how many queues it has for a topic, by refreshing the topic's route if the
+     * cached route disagrees. This is cheap when the count has not changed.
      */
     void hasQueues(String topic, String group, int count) {
         QueueCountKey key = new QueueCountKey(topic, group);

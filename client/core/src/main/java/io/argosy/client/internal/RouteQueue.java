@@ -11,7 +11,10 @@ import io.argosy.proto.v2.Resource;
  */
 public record RouteQueue(String topic, String group, int queueId, boolean readable, boolean writable) {
 
-    /** Returns the queue in its request form. Servers read only the topic, the broker group and the queue ID. */
+    /**
+     * Builds the protobuf {@code MessageQueue} that identifies a queue in a request. Only the topic, broker group and
+     * queue ID are set, because servers read nothing else.
+     */
     public static MessageQueue toProto(String namespace, String topic, String group, int queueId) {
         return MessageQueue.newBuilder()
                 .setTopic(resource(namespace, topic))
@@ -20,7 +23,7 @@ public record RouteQueue(String topic, String group, int queueId, boolean readab
                 .build();
     }
 
-    /** Returns the protocol's reference to a topic or consumer group. */
+    /** Builds the protobuf {@code Resource} that names a topic or consumer group in a request. */
     public static Resource resource(String namespace, String name) {
         return Resource.newBuilder()
                 .setResourceNamespace(namespace)

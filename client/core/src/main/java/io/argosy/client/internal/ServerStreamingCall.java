@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One attempt of a server-streaming call, such as receive or pull. It collects all responses before it reports them. It
- * does not retry, because the caller sends its next request anyway.
+ * A single attempt of a server-streaming RPC, such as a receive or pull request. It collects all parts of the response
+ * and reports them together. It does not retry, because consumers send these requests in a loop anyway.
  */
 public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
 
@@ -43,7 +43,8 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
     }
 
     /**
-     * Starts the call. Returns empty, and fails the reply, if no server is available.
+     * Starts the RPC on one replica of the broker group. If no replica is available, returns empty and reports a
+     * failure to the callback.
      *
      * @param reply the callback, which is invoked exactly once after this method has returned, even on cancellation
      */
@@ -72,7 +73,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
         return Optional.of(stream);
     }
 
-    /** Cancels the call. The reply fails, unless it has already been completed. */
+    /** Cancels the RPC. The callback receives a failure, unless it has already been invoked. */
     public void cancel() {
         call.end(NOT_WANTED);
     }

@@ -21,14 +21,20 @@ import java.util.function.Supplier;
 @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class StaleRouteRefresher {
 
-    /** The pause before each lookup. */
+    /**
+     * The delays before the successive lookups of a topic's route. The length of the list is the maximum number of
+     * lookups.
+     */
     private static final List<Integer> PAUSES_MILLIS = List.of(0, 100, 200, 400, 800, 1_600);
 
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
     private final ClusterLink link;
 
-    /** Lookups in flight, by topic. Requests that are rejected together share one. */
+    /**
+     * The route lookups in flight, by topic. Requests that are rejected at the same time for one topic share one
+     * lookup.
+     */
     private final Map<String, CompletableFuture<Boolean>> lookups = new ConcurrentHashMap<>();
 
     private final Set<String> watched = ConcurrentHashMap.newKeySet();
@@ -37,7 +43,10 @@ public final class StaleRouteRefresher {
         this.link = link;
     }
 
-    /** Returns whether a broker does not have the topic or queue, and no attempt of the request has taken effect. */
+    /**
+     * Returns whether a failure suggests a stale route and is safe to retry: the broker reported that it does not have
+     * the topic or queue, and no attempt of the request can have taken effect.
+     */
     public static boolean isIndicatedBy(CallFailure failure) {
         return failure.isRejection() && failure.code() == Code.TOPIC_NOT_FOUND_VALUE && !failure.mayHaveTakenEffect();
     }
@@ -65,7 +74,10 @@ public final class StaleRouteRefresher {
         return retry;
     }
 
-    /** Makes a request that chooses its broker group from the current routes, and retries it while those are stale. */
+    /**
+     * Runs {@code request}, which picks its broker group from the cached routes. If the broker does not have one of the
+     * topics, refreshes the topics' routes and runs the request again.
+     */
     public <R> CompletableFuture<R> retrying(
             Collection<String> topics, Duration timeout, Supplier<CompletableFuture<R>> request) {
         return retrying(topics, 0, link.nanoTime() + timeout.toNanos(), request);
@@ -88,9 +100,9 @@ public final class StaleRouteRefresher {
     }
 
     /**
-     * Refreshes a topic's route several times over about three seconds, after a consumer's request was rejected. The
-     * consumer cannot rely on a second rejection to trigger another refresh, because a broker that auto-creates topics
-     * makes the next receive wait for the topic instead of rejecting it.
+     * Refreshes a topic's route several times over about three seconds. Called after a broker has told a consumer that
+     * it does not have the topic. The consumer cannot count on further errors to trigger more refreshes: a broker that
+     * auto-creates topics lets the next receive request wait for the topic instead of rejecting it.
      */
     public void watch(String topic) {
         if (watched.add(topic)) {
@@ -105,7 +117,10 @@ public final class StaleRouteRefresher {
         }
     }
 
-    /** Completes with false if the lookup was rejected or the client is closed. */
+    /**
+     * Fetches the topic's route again. The future yields false if a server rejected the lookup or the client is closed,
+     * and true otherwise.
+     */
     private CompletableFuture<Boolean> lookUp(String topic) {
         CompletableFuture<Boolean> lookup = new CompletableFuture<>();
         CompletableFuture<Boolean> shared = lookups.putIfAbsent(topic, lookup);

@@ -50,7 +50,10 @@ final class TimerThread implements ClientScheduler {
         };
     }
 
-    /** Logs a task's exception, which would otherwise be lost and would cancel a periodic task. */
+    /**
+     * Wraps a task so that its exceptions are caught and logged. An uncaught exception would go unnoticed, and would
+     * cancel all further runs of a periodic task.
+     */
     private static Runnable guarded(Runnable task) {
         return () -> {
             try {

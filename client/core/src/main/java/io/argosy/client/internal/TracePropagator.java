@@ -5,8 +5,8 @@ import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 
 /**
- * Propagates the application's OpenTelemetry trace context through messages. A message carries the context of the span
- * in which it was sent in the property {@code traceparent}, which the instrumentation of every language reads.
+ * Propagates the application's OpenTelemetry trace context through messages. The context of the sending span is stored
+ * in the message property {@code traceparent}, where the OpenTelemetry instrumentation of any language can read it.
  */
 public interface TracePropagator {
 

@@ -10,19 +10,22 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects unresponsive leaders by watching the calls in flight. A frozen or partitioned leader keeps its connection
- * open but does not respond. The other replicas are then asked for the leader, and once it is known to have changed,
- * the calls are abandoned so that they move to the new leader. Long polls move too, but never trigger the lookup, since
- * they are expected to wait. No timer runs while no call is in flight.
+ * Detects a frozen or partitioned leader, which keeps its connections open but does not respond. If an RPC stays
+ * unanswered, this class asks the other replicas who the leader is. If the leader has changed, the RPCs to the old
+ * leader are canceled so that they are retried on the new one. Long polls are canceled too, but never trigger the
+ * question, because they are expected to wait. The timer runs only while RPCs are in flight.
  */
 final class UnresponsiveLeaderDetector {
 
     private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    /** The check interval while all calls in flight are long polls. */
+    /** The interval between checks for an unresponsive leader when the only RPCs in flight are long polls. */
     private static final long LONG_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A call in flight. */
+    /**
+     * An RPC in flight, which is watched so that it can be canceled if its server is unresponsive and no longer the
+     * leader.
+     */
     static final class WatchedCall {
         private final String group;
         private final HostPort server;
@@ -43,7 +46,7 @@ final class UnresponsiveLeaderDetector {
     private final LeaderTracker leaders;
     private final RecurringCheck sweep;
 
-    // Guarded by this.
+    // The RPCs in flight that are being watched. Guarded by this object's monitor.
     private final Set<WatchedCall> open = new LinkedHashSet<>();
     /** The time of each server's last response. */
     private final Map<HostPort, Long> lastResponseNanos = new HashMap<>();
@@ -63,7 +66,10 @@ final class UnresponsiveLeaderDetector {
         return watch(new WatchedCall(group, server, link.nanoTime(), false, leave), SILENCE_NANOS);
     }
 
-    /** Like {@link #began}, for a long poll. */
+    /**
+     * Starts watching a long poll. A long poll is canceled if the leader changes, but its lack of a response never
+     * triggers a leader lookup.
+     */
     WatchedCall beganLongPoll(String group, HostPort server, Runnable leave) {
         return watch(new WatchedCall(group, server, link.nanoTime(), true, leave), LONG_CHECK_NANOS);
     }

@@ -41,10 +41,17 @@ import java.util.function.Predicate;
  */
 public interface BrokerGroupAdmin {
 
-    /** The most dead-letter messages that a broker accepts in one redrive request. */
+    /**
+     * The maximum number of dead-letter messages that a broker accepts in one redrive request, which sends them back to
+     * their topics.
+     */
     int REDRIVE_BATCH_MAX = 100;
 
-    /** @param figures empty if the broker group has no leader, or runs an older version */
+    /**
+     * One entry of a topic listing.
+     *
+     * @param figures the topic's statistics; empty if the broker group has no leader or runs an older version
+     */
     record ListedTopic(TopicInfo settings, Optional<TopicFigures> figures) {
         public String name() {
             return settings.getName();
@@ -52,8 +59,11 @@ public interface BrokerGroupAdmin {
     }
 
     /**
-     * @param figures empty if the broker group has no leader, or runs an older version
-     * @param atMillis when the leader computed the figures
+     * One entry of a consumer group listing.
+     *
+     * @param figures the group's statistics, such as its lag; empty if the broker group has no leader or runs an older
+     *     version
+     * @param atMillis when the leader computed the statistics
      */
     record ListedGroup(String name, Optional<PausedGroup> pause, Optional<GroupFigures> figures, long atMillis) {}
 
@@ -106,9 +116,10 @@ public interface BrokerGroupAdmin {
                 ListGroupsResponse::getMore);
     }
 
-    /** Returns one consumer group with its figures; empty if it does not exist. */
+    /** Returns the named consumer group with its statistics, such as its lag, or empty if the group does not exist. */
     default Optional<ListedGroup> group(String name) {
-        // This cursor sorts just below the name, so the consumer group is the first item of the page.
+        // The list RPC returns the names after a given string. Pass a string that sorts just before this name, so that
+        // the wanted group is the first result.
         String before = name.substring(0, name.length() - 1) + (char) (name.charAt(name.length() - 1) - 1) + '\uffff';
         var request =
                 ListGroupsRequest.newBuilder().setAfter(before).setLimit(1).setFigures(true);
@@ -134,7 +145,9 @@ public interface BrokerGroupAdmin {
                 ListClientsResponse::getMore);
     }
 
-    /** As {@link #clients}, without the disconnected clients. */
+    /**
+     * Lists the currently connected clients of a consumer group, or all connected clients if {@code group} is empty.
+     */
     default List<ClientInfo> connectedClients(String group) {
         return clients(group).stream()
                 .filter(client -> client.getEnd() == ClientEnd.CLIENT_END_NONE)
@@ -142,10 +155,10 @@ public interface BrokerGroupAdmin {
     }
 
     /**
-     * Lists the deletions that can be undone.
+     * Lists the deleted topics or consumer groups that can still be restored.
      *
      * @param ofGroups whether to list consumer groups instead of topics
-     * @param name empty for all names
+     * @param name the name to look for, or empty for all names
      */
     default List<DeletedInfo> deleted(boolean ofGroups, String name) {
         var request = ListDeletedRequest.newBuilder().setGroups(ofGroups).setName(name);
@@ -161,16 +174,19 @@ public interface BrokerGroupAdmin {
                 ListDeletedResponse::getMore);
     }
 
-    /** Reads one page of a queue of dead-letter messages that match the query and have not been redriven. */
+    /**
+     * Lists one page of a dead-letter queue, starting at offset {@code from}. It includes only messages that match the
+     * query and have not yet been sent back to their topic.
+     */
     default ListDeadLettersResponse deadLetters(ListDeadLettersRequest query, int queueId, long from) {
         var request = query.toBuilder().setQueueId(queueId).setFromOffset(from);
         return call(AdminGrpc.getListDeadLettersMethod(), request.build());
     }
 
     /**
-     * Redrives dead-letter messages in batches, and returns how many were redriven.
+     * Sends dead-letter messages back to their original topics, in batches, and returns how many were sent back.
      *
-     * @param template the other fields of each request
+     * @param template a request with all fields set except the list of messages
      * @param afterBatch receives the number of messages sent so far, and may block to limit the rate
      */
     default long redrive(
@@ -212,7 +228,10 @@ public interface BrokerGroupAdmin {
                 .toList();
     }
 
-    /** Reads a sorted list, until the last page or the first page without a key that starts with the prefix. */
+    /**
+     * Reads a paginated, sorted listing and returns the items whose key starts with the prefix. Stops at the last page,
+     * or at the first page that has no such item.
+     */
     private static <P, T> List<T> readPages(
             String prefix,
             Function<String, P> pageAfter,

@@ -11,7 +11,10 @@ public final class BrokerGroupChooser {
 
     private BrokerGroupChooser() {}
 
-    /** Returns the broker groups that are connected to a name server; all of them if none is. */
+    /**
+     * Returns the broker groups that have a replica connected to a name server. If there are no such groups, returns
+     * all groups.
+     */
     public static List<Group> up(List<Group> groups) {
         List<Group> up = groups.stream()
                 .filter(group -> group.replicas().stream().anyMatch(Replica::connected))
@@ -19,13 +22,19 @@ public final class BrokerGroupChooser {
         return up.isEmpty() ? groups : up;
     }
 
-    /** Returns the broker groups that accept new topics: those that are not being drained; all of them if all are. */
+    /**
+     * Returns the broker groups that accept new topics, meaning those not being drained for removal. If every group is
+     * being drained, returns all groups.
+     */
     public static List<Group> staying(List<Group> groups) {
         List<Group> staying = groups.stream().filter(group -> !group.leaving()).toList();
         return staying.isEmpty() ? groups : staying;
     }
 
-    /** Returns the broker groups that can host a new topic, in the order of automatic creation, with leaderless ones last. */
+    /**
+     * Returns the broker groups that can host a new topic, best choice first. The order is the same as for an
+     * auto-created topic, except that groups without a leader come last.
+     */
     public static List<Group> hostsFor(String topic, List<Group> groups) {
         return TopicPlacementPolicy.order(topic, staying(groups), Group::name).stream()
                 .sorted(Comparator.comparing(group -> group.leaderId().isEmpty()))

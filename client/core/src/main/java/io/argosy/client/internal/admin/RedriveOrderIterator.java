@@ -7,13 +7,16 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Iterates over the dead-letter messages that existed at the start and have not been redriven. They are sorted by their
- * original queue and offset, which preserves the order of message groups. Messages that are dead-lettered again in the
- * meantime are left out.
+ * Iterates over a consumer group's dead-letter messages in the order in which to redrive them (send them back to their
+ * topics). Messages are sorted by original queue and offset, which preserves FIFO order. Messages that were already
+ * redriven, or that are dead-lettered after the iterator was created, are left out.
  */
 public final class RedriveOrderIterator {
 
-    /** The number of messages that are sorted at a time. */
+    /**
+     * The number of dead-letter messages that are loaded and sorted at a time. The original message order is restored
+     * only within each such chunk.
+     */
     public static final int IN_ORDER_MAX = 200_000;
 
     private static final Comparator<DeadLetter> BY_ORIGIN = Comparator.comparing(DeadLetter::getOriginTopic)
@@ -44,7 +47,10 @@ public final class RedriveOrderIterator {
         return ends.isEmpty();
     }
 
-    /** Returns the next sorted messages, or an empty list at the end. */
+    /**
+     * Returns the next chunk of dead-letter messages, sorted by original topic, queue and offset. Returns an empty list
+     * when none are left.
+     */
     public List<DeadLetter> next() {
         List<DeadLetter> letters = new ArrayList<>();
         while (queueId < ends.size() && letters.size() < inOrderMax) {

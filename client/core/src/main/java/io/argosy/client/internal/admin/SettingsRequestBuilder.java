@@ -12,18 +12,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Builds the request for each broker group when the settings of a topic or consumer group change in several. Broker
- * groups copy settings from each other, and the newest timestamp wins, so all requests carry the same timestamp. A
- * request also includes the earlier changes that its broker group missed, because that group's outdated values would
- * otherwise overwrite them.
+ * Builds the request for each broker group when the settings of a topic or consumer group are changed in several broker
+ * groups. Broker groups copy settings from each other, and the newest timestamp wins, so all requests carry the same
+ * timestamp. If a broker group has missed earlier changes, its request includes those too. Otherwise its outdated
+ * values would get the new timestamp and spread to the others.
  */
 public final class SettingsRequestBuilder {
 
     private SettingsRequestBuilder() {}
 
     /**
-     * Returns the topic description with the newest settings, which all broker groups will adopt. The collection must
-     * not be empty.
+     * Given one topic's description from each broker group that hosts it, returns the description with the newest
+     * settings, which all those groups will adopt. The collection must not be empty.
      */
     public static TopicInfo among(Collection<TopicInfo> places) {
         return Collections.max(places, Comparator.comparingLong(TopicInfo::getChangedMillis));
@@ -62,7 +62,8 @@ public final class SettingsRequestBuilder {
         boolean missed = here.map(own -> own.getChangedMillis() < newest.getChangedMillis())
                 .orElse(true);
         ConfigureGroupRequest.Builder request = missed ? newest.toBuilder() : ConfigureGroupRequest.newBuilder();
-        // mergeFrom would append the delays, and keep an old pause reason if the change has none.
+        // Clear the old retry delays and pause if the change replaces them. Protobuf's mergeFrom would otherwise append
+        // to the old delays and keep the old pause reason.
         if (change.hasDelays()) {
             request.clearDelays();
         }
@@ -75,7 +76,10 @@ public final class SettingsRequestBuilder {
                 .build();
     }
 
-    /** Returns whether a broker group ignored the requested {@code ifAllFail}, because it runs an older version. */
+    /**
+     * Returns whether any broker group ignored a requested change of the {@code ifAllFail} setting (backoff when all
+     * messages fail), as older broker versions do.
+     */
     public static boolean ignoredIfAllFail(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
         return change.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
                 && results.stream().anyMatch(result -> result.getIfAllFail() != change.getIfAllFail());

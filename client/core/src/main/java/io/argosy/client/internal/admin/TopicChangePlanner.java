@@ -23,9 +23,9 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
             "must be hosted on one broker group, because clients cannot keep the order across several";
 
     /**
-     * Returns whether a broker group that is down can safely copy this change from the others later. That is false for
-     * a change of the queue count or topic type, which needs all broker groups to respond first. Without that rule, the
-     * reachable groups could permanently get too many queues, or a FIFO topic could span several groups.
+     * Returns whether this topic change may be made while a broker group is down, leaving that group to copy it later.
+     * Changes of the queue count or topic type may not: the reachable groups could permanently get too many queues, or
+     * a FIFO topic could end up spanning several groups.
      */
     public static boolean isCopied(AlterTopicRequest change) {
         return change.getQueueCount() == 0 && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED;
@@ -45,7 +45,9 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
                 : Optional.empty();
     }
 
-    /** Returns the request for each broker group. */
+    /**
+     * Splits the topic change into one request for each broker group that hosts the topic, keyed by broker group name.
+     */
     public SortedMap<String, AlterTopicRequest> requests(long nowMillis) {
         Iterator<Integer> grown =
                 TopicPlacementPolicy.grown(shares(), change.getQueueCount()).iterator();

@@ -54,13 +54,19 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     /** The approximate memory overhead of an accepted message, which is mostly its future. */
     public static final int OVERHEAD_BYTES = 64;
 
-    /** The maximum total size of the batches that share one request. */
+    /** The normal size limit of a produce request that combines the batches of several queues. */
     private static final int SHARED_BYTES_MAX = 64 << 10;
 
-    /** A request may exceed {@link #SHARED_BYTES_MAX} if its batches are at most this large on average. */
+    /**
+     * The average batch size up to which a request that combines several batches may exceed its normal size limit,
+     * {@link #SHARED_BYTES_MAX}.
+     */
     private static final int SMALL_BATCH_BYTES = 8 << 10;
 
-    /** The maximum size of a request of small batches. Eight such requests fill the default in-flight limit. */
+    /**
+     * The size limit of a produce request that combines many small batches. Eight such requests add up to the
+     * producer's default limit on bytes in flight.
+     */
     private static final int SMALL_BATCHES_BYTES_MAX = 512 << 10;
 
     private static final long WATCH_MILLIS = 100;
@@ -78,7 +84,10 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private final IntrusiveList<SendBatch> unfinished = new IntrusiveList<>();
     private int idCounter;
 
-    /** Whether {@link #moveStranded} is scheduled. */
+    /**
+     * Whether a timer is scheduled to run {@link #moveStranded}, which moves batches away from broker groups that are
+     * down.
+     */
     private boolean watching;
 
     /**
@@ -96,7 +105,10 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         begin();
     }
 
-    /** Creates the state of a topic, which callers pass to {@link #add}. */
+    /**
+     * Creates the object that holds this sender's unsent batches for one topic. Callers keep it and pass it to
+     * {@link #add}.
+     */
     public TopicSendBacklogs topic(TopicRoute route) {
         TopicSendBacklogs topic = new TopicSendBacklogs(route.topic(), firstQueue, link.nanoTime(), link::isDown);
         learn(topic, route);
@@ -143,12 +155,12 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     /**
-     * Like {@link #add}, for a delayed or transactional message.
+     * Adds a delayed or transactional message to a batch, like {@link #add}.
      *
      * @param dueMillis the delivery time; see {@link CompactBatchBuilder#due}
-     * @return false if the message must be sent individually. That is the case if its broker group is not known to
-     *     support such batches, or if its delivery time does not fit the open batch. Starting a new batch instead could
-     *     produce many one-message batches, which would be sent one after another.
+     * @return false if the message must be sent individually instead. This happens if the broker group is not known to
+     *     support batches of such messages, or if the current batch cannot encode the delivery time. Starting a new
+     *     batch for each such time could produce many one-message batches, which would be sent one after another.
      */
     boolean addDeferred(
             TopicSendBacklogs topic,
@@ -178,7 +190,10 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         return true;
     }
 
-    /** Reschedules the batch's queue after a message was added to the batch, and returns the requests to send now. */
+    /**
+     * Called after a message was added to a batch. Decides when the next batch for that queue should be sent, and
+     * returns the requests that can be sent right now.
+     */
     private List<InFlightLimiter.Request> added(SendBatch batch, Message message) {
         batch.anyQueue &= Partitioner.isAny(message);
         if (batch.backlog.topic.isIdle()) {
@@ -199,7 +214,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             return topic.next();
         }
         if (wanted.getAsInt() >= queues) {
-            // Name servers learn of a new topic shortly after its creation, so a retry may find the queue.
+            // The cached route may be outdated, because name servers learn of a new topic only after a short delay.
+            // Refresh it so that a retry can find the queue.
             link.refresh(topic.topic);
             throw MissingQueueErrors.at(wanted.getAsInt(), topic.topic, queues);
         }
@@ -226,8 +242,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     /**
-     * Returns whether the batch accepts the message. A batch that has waited a tenth of the delivery timeout accepts no
-     * more, so that later messages get most of their timeout.
+     * Returns whether a message of this size may be added to the batch. Besides the size limits, a batch is closed to
+     * new messages once it has waited a tenth of the delivery timeout. Messages share their batch's deadline, so later
+     * ones would otherwise lose much of their timeout.
      */
     private boolean accepts(SendBatch open, int messageBytes) {
         // Use the timestamp of the last periodic expiry check as the current time, because reading the clock costs as
@@ -241,8 +258,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     /**
-     * Returns the remaining linger time of a queue's oldest batch. A queue that has waited longer never has more time
-     * left, so the queue that has waited longest is due first.
+     * Returns how much longer a queue's oldest unsent batch should wait for more messages (linger). Within a topic, the
+     * queue that began waiting first is always due first.
      */
     @Override
     protected long leftNanos(QueueSendBacklog backlog) {
@@ -294,19 +311,28 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         });
     }
 
-    /** A batch being sent, with its sequence number and message IDs. */
+    /**
+     * A batch that is about to be sent, paired with the header fields assigned to it: its sequence number and message
+     * IDs.
+     */
     private record LabeledBatch(SendBatch batch, HeaderFields labels) {}
 
     /** A batch that the broker has stored; see {@link ProduceStreams.BatchCallback#stored}. */
     private record StoredBatch(SendBatch batch, long baseOffset, int topicId, boolean untouched) {}
 
-    /** The batches of one request. The count of those still in flight is guarded by the lock. */
+    /**
+     * One produce request, which carries one or more batches. Its {@code open} field counts the batches still in
+     * flight, and is guarded by the sender's lock.
+     */
     private final class Request implements InFlightLimiter.Request {
         private final List<LabeledBatch> batches = new ArrayList<>(1);
         private long sizeBytes;
         private int open;
 
-        /** Stored batches that are not completed yet. Guarded by this request. */
+        /**
+         * The batches that the broker has acknowledged, and whose send listeners have not been called yet. Guarded by
+         * this request's monitor.
+         */
         private List<StoredBatch> stored = List.of();
 
         synchronized void addStored(StoredBatch batch) {
@@ -339,8 +365,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     /**
-     * Builds the next request. Small batches of one topic share the request, even those whose linger time has not
-     * ended, because they would otherwise need their own request later. A large batch is sent alone, because it would
+     * Builds the next produce request. It combines small batches of one topic, including batches that are still
+     * lingering, which would otherwise need their own request later. A large batch is sent alone, because it would
      * delay the others.
      */
     @Override
@@ -422,8 +448,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
                     reroute(request, batch, failure);
                     return;
                 }
-                // If no other broker group is available now, retry the batch in its original broker group, which may
-                // have recovered.
+                // If the batch was given up because its broker group is down, requeue it for another group. If no other
+                // group is available now, retry in the original group, which may have recovered.
                 if (!batch.stranded
                         || !requeue(
                                 request,
@@ -436,7 +462,10 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         });
     }
 
-    /** Completes the batches together, so that the lock is taken and a waiting sender is woken only once. */
+    /**
+     * Completes all acknowledged batches of a request: frees their buffer space and calls their send listeners. Doing
+     * this in one step takes the lock, and wakes a blocked sending thread, only once.
+     */
     private void completeStored(Request request) {
         List<StoredBatch> stored = request.takeStored();
         if (stored.isEmpty()) {
@@ -461,8 +490,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * meanwhile, which keeps the order.
      */
     private void reroute(Request request, SendBatch batch, CallFailure failure) {
-        // The queue may be gone because the topic was replaced by a restored topic with fewer queues. If any queue will
-        // do, try queue 0.
+        // The queue may be gone because the topic was replaced by a restored topic with fewer queues. If the batch may
+        // go to any queue, try queue 0, which always exists.
         if (batch.anyQueue && requeue(request, batch, failure, from -> from.topic.fallback(from))) {
             return;
         }
@@ -476,13 +505,15 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     /**
-     * Finds the queue to which a rejected batch goes in the refreshed route, and returns that queue's list of unsent
-     * batches. If the batch requires a specific queue, the batches behind it move there too, in order.
+     * Chooses a new queue for a rejected batch after the topic's route was refreshed, and returns that queue's list of
+     * unsent batches. If the batch was addressed to a specific queue, the unsent batches behind it move to the new
+     * queue too, in order.
      */
     private Optional<QueueSendBacklog> followRoute(SendBatch batch) {
         QueueSendBacklog from = batch.backlog;
-        // Delayed and transactional batches need version 2 of the batch format. Do not move them until the new broker
-        // group is known to support it, which the client learns shortly after the route.
+        // Batches of delayed or transactional messages need version 2 of the batch format. Keep such a batch where it
+        // is until the new broker group is known to support that version, which the client learns shortly after it
+        // learns the route.
         Optional<QueueSendBacklog> target = from.topic
                 .afterRefresh(batch)
                 .map(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()) ? to : from);
@@ -495,10 +526,11 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     /**
-     * Ends a batch, so that the next batch for its queue can be sent, and releases its byte array. Called with the lock
-     * held.
+     * Cleans up after a batch has succeeded or failed, so that the next batch for the same queue can be sent. Called
+     * with the lock held.
      *
-     * @param untouched whether no stream still reads the array, so that it can be reused
+     * @param untouched true if no gRPC stream can still be reading the batch's byte array, so that the array can return
+     *     to the pool
      */
     private void finish(Request request, SendBatch batch, boolean untouched) {
         endFlight(request, batch);
@@ -528,7 +560,10 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         }
     }
 
-    /** Moves batches away from broker groups that are down. Reschedules itself while any batch could move. */
+    /**
+     * Moves batches whose broker group is down to another broker group, if they may go to any queue. Reschedules itself
+     * as long as some unfinished batch could still need such a move.
+     */
     private void moveStranded() {
         watching = false;
         long now = link.nanoTime();
@@ -568,7 +603,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     /**
-     * Requeues a batch that was in flight. Returns false if it has no target, has expired, or the producer is closed.
+     * Puts a batch that was in flight back among the unsent batches, for the queue that {@code target} chooses. Returns
+     * false if {@code target} finds no queue, the batch's deadline has passed, or the producer is closed.
      */
     private boolean requeue(
             Request request,

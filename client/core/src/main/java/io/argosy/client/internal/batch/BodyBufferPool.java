@@ -10,18 +10,27 @@ final class BodyBufferPool {
     private static final int KEPT_MAX = 16;
     private static final int FRESH_BYTES = 4 << 10;
 
-    /** The maximum number of pooled arrays that never grew. With many queues, each response returns hundreds. */
+    /**
+     * The maximum pool size up to which small arrays, those that still have their initial size, are accepted back. The
+     * limit is high because, with many queues, one response frees hundreds of such arrays.
+     */
     private static final int SMALL_KEPT_MAX = 2048;
 
     private final int keptBytesMax;
     private final Deque<byte[]> free = new ArrayDeque<>();
 
-    /** Creates an empty pool. Arrays that grew beyond twice the batch size for a large message are not pooled. */
+    /**
+     * Creates an empty pool. The pool will not keep arrays larger than twice {@code batchBytesMax}, which only very
+     * large messages need.
+     */
     BodyBufferPool(int batchBytesMax) {
         this.keptBytesMax = 2 * batchBytesMax;
     }
 
-    /** Returns the most recently released array, so that the few arrays in use stay in the CPU cache. */
+    /**
+     * Returns a pooled array, or a new one if the pool is empty. The most recently returned array is reused first, so
+     * that the few arrays in use stay in the CPU cache.
+     */
     byte[] take() {
         byte[] known = free.pollLast();
         return known == null ? new byte[FRESH_BYTES] : known;

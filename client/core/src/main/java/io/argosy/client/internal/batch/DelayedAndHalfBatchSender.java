@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class DelayedAndHalfBatchSender {
 
     /**
-     * The longest delay of a batched message. It is one day below the brokers' limit as a safety margin, because one
-     * rejected message would fail its whole batch.
+     * The longest delivery delay for which a delayed message is put into a batch. It is one day below the brokers'
+     * limit as a safety margin, because one rejected message would fail its whole batch.
      */
     private static final Duration DELAY_MAX = Duration.ofDays(365);
 
@@ -45,7 +45,10 @@ public final class DelayedAndHalfBatchSender {
         }
     }
 
-    /** Creates one {@link AccumulatingBatchSender} for each kind, with a producer ID and first message ID from the suppliers. */
+    /**
+     * Creates two {@link AccumulatingBatchSender} instances, one for transactional and one for delayed messages. Each
+     * gets its own producer ID and first message ID from the suppliers.
+     */
     public DelayedAndHalfBatchSender(SenderContext origin, LongSupplier producers, IntSupplier firstIds) {
         this.link = origin.link();
         this.maxBlock = origin.options().maxBlock();
@@ -79,7 +82,10 @@ public final class DelayedAndHalfBatchSender {
                         topic(kind, message.topic()), message, dueMillis.get(), messageBytes, listener, heldBytes);
     }
 
-    /** Returns the delivery time, or empty if it has passed or is too far in the future. */
+    /**
+     * Returns a delayed message's delivery time in epoch milliseconds. Returns empty if the message should not be
+     * batched, because that time has passed or is too far in the future.
+     */
     private Optional<Long> dueMillis(Message message) {
         Instant now = link.settings().clock().instant();
         Instant due = message.deliverAt()
@@ -103,7 +109,10 @@ public final class DelayedAndHalfBatchSender {
         delayed.learn(route);
     }
 
-    /** See {@link AccumulatingBatchSender#flush}. */
+    /**
+     * Sends all buffered delayed and transactional messages without lingering. The future completes when each of them
+     * has succeeded or failed.
+     */
     public CompletableFuture<Void> flush() {
         return CompletableFuture.allOf(halves.sender.flush(), delayed.sender.flush());
     }

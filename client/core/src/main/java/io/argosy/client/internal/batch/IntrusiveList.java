@@ -5,12 +5,13 @@ import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A list in insertion order whose elements own their {@link Link}. Unlike a {@code LinkedHashSet}, it neither hashes
- * nor allocates, which matters when every message has a queue of its own. Not thread-safe.
+ * A doubly linked list in which each element holds its own node, a {@link Link}. Unlike a {@code LinkedHashSet}, it
+ * adds and removes elements without hashing or allocating. That matters for a producer that sends each message to a
+ * different queue. Not thread-safe.
  */
 final class IntrusiveList<T> implements Iterable<T> {
 
-    /** The position of one element in at most one list at a time. */
+    /** The list node of one element. A node can be in at most one list at a time. */
     static final class Link<T> {
         private final T element;
         private @Nullable IntrusiveList<T> list;
@@ -36,7 +37,7 @@ final class IntrusiveList<T> implements Iterable<T> {
         return first.element;
     }
 
-    /** Appends an element that is in no list. */
+    /** Appends the given node to this list. The node must not currently be in any list. */
     void add(Link<T> link) {
         if (link.list != null) {
             throw new IllegalStateException("the element is already in a list");
@@ -51,7 +52,7 @@ final class IntrusiveList<T> implements Iterable<T> {
         last = link;
     }
 
-    /** Does nothing if the element is not in this list. */
+    /** Removes the given node from this list. Does nothing if the node is not in this list. */
     void remove(Link<T> link) {
         if (link.list != this) {
             return;
@@ -71,7 +72,10 @@ final class IntrusiveList<T> implements Iterable<T> {
         link.next = null;
     }
 
-    /** The caller may remove the element that was returned last, and no other one. */
+    /**
+     * Returns an iterator in insertion order. While iterating, the caller may remove the element that was returned last
+     * from the list, but no other element.
+     */
     @Override
     public Iterator<T> iterator() {
         return new Iterator<>() {

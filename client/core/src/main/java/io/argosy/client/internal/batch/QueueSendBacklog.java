@@ -13,24 +13,33 @@ final class QueueSendBacklog extends SendLane<SendBatch> {
     final TopicSendBacklogs topic;
     final RouteQueue queue;
     final QueueRef ref;
-    /** This backlog's node in its topic's list of ready or lingering backlogs. */
+    /**
+     * The list node that links this object into one of its topic's two lists: the queues that are ready to send, or
+     * those still waiting for more messages (lingering).
+     */
     final IntrusiveList.Link<QueueSendBacklog> link = new IntrusiveList.Link<>(this);
-    /** The sequence number of the last batch that was sent. */
+    /**
+     * The sequence number of the last batch that this producer sent to this queue. Brokers use it to detect duplicates.
+     */
     long sequence;
-    /** The number of messages assigned to this backlog, which is used to balance the queues. */
+    /**
+     * The number of messages that the producer has assigned to this queue. It is used to spread messages evenly over
+     * the topic's queues.
+     */
     long assigned;
 
     /**
-     * The backlog of the queue that replaced this queue at the same index of the topic's route. Set only if the number
-     * of queues stayed the same.
+     * Where this queue's batches should go after a route change has replaced the queue, for example because the topic
+     * moved to another broker group. It refers to the new queue at the same index in the route, and is set only if the
+     * number of queues is unchanged.
      */
     Optional<Successor> successor = Optional.empty();
 
     /**
-     * The backlog of a queue that replaced another queue in the topic's route.
+     * A reference to the queue that has taken an old queue's place in the topic's route.
      *
-     * @param sequence that backlog's batch sequence number at the time of the replacement; if its number is higher now,
-     *     it has sent a batch since
+     * @param sequence the new queue's last batch sequence number at the time of the route change; a higher current
+     *     number shows that a batch has been sent to the new queue since
      */
     record Successor(QueueSendBacklog backlog, long sequence) {}
 

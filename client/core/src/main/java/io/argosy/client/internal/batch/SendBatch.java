@@ -23,36 +23,48 @@ import org.jspecify.annotations.Nullable;
  */
 final class SendBatch extends PendingSend {
 
-    /** An upper bound on the framing bytes that the batch format adds to a body. */
+    /** An upper bound on the number of bytes that the batch format adds to each message body. */
     private static final int FRAME_BYTES = 8;
 
     private static final @Nullable SendListener[] NO_LISTENERS = new SendListener[0];
 
-    /** The backlog of the target queue, which changes if the batch is rerouted. */
+    /**
+     * The list of unsent batches for the queue to which this batch is addressed. It changes if the batch is rerouted to
+     * another queue.
+     */
     QueueSendBacklog backlog;
 
-    /** This batch's node in its sender's list of unfinished batches. */
+    /** The list node that links this batch into its sender's list of all batches that are queued or in flight. */
     final IntrusiveList.Link<SendBatch> link = new IntrusiveList.Link<>(this);
 
     final long createdNanos;
     final CompactBatchBuilder messages;
 
-    /** The listeners by message index, null where a message has none. Trailing nulls may be left out. */
+    /**
+     * The send listener of each message, indexed by the message's position in the batch, or null if the message has
+     * none. The array may be shorter than the batch if the last messages have no listener.
+     */
     private @Nullable SendListener[] listeners = NO_LISTENERS;
 
     /** Whether the batch is sent without lingering, for example because a caller is flushing. */
     boolean skipsLinger;
 
-    /** Whether no message of the batch requires a specific queue. */
+    /**
+     * Whether this batch may be moved to any queue of the topic. False if one of its messages has a queue index or
+     * partition key.
+     */
     boolean anyQueue = true;
 
     /** Whether the batch is in flight to a broker group that is down, and should be requeued for another one. */
     volatile boolean stranded;
 
-    /** Whether the batch was in flight before, so that the earlier stream may still read its array. */
+    /**
+     * Whether this batch has been sent before and was then requeued. If so, the gRPC stream of the earlier attempt may
+     * still be reading the batch's byte array, so the array must not be reused.
+     */
     boolean sentBefore;
 
-    // Set when the batch is first sent.
+    // The producer ID in the batch header. This field and those below are set when the batch is first sent.
     private long producer;
     private long bornMillis;
     private int idSeconds;
@@ -78,7 +90,10 @@ final class SendBatch extends PendingSend {
         }
     }
 
-    /** Returns whether a message of this size fits within the limits. */
+    /**
+     * Returns whether a message of this size can be added without exceeding the given count and size limits. Always
+     * false once the batch has been sent.
+     */
     boolean hasRoom(int messageBytes, int countMax, int bytesMax) {
         return !hasIds()
                 && messages.count() < countMax
@@ -105,7 +120,7 @@ final class SendBatch extends PendingSend {
         sizeBytes = messages.sizeBytes();
     }
 
-    /** Returns the batch's header fields, with its sequence number in the current target queue. */
+    /** Returns the header fields for sending this batch to its current target queue with the given sequence number. */
     HeaderFields labels(long sequence) {
         return new HeaderFields(backlog.queue.queueId(), producer, sequence, bornMillis, idSeconds, idCounter);
     }

@@ -19,12 +19,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a producer's unsent batches for one topic, in one backlog per queue, and chooses the queue for messages that
- * may go to any. The non-final fields are guarded by the lock of {@link InFlightLimiter}.
+ * Holds a producer's unsent batches for one topic, in one list (backlog) per queue. Also chooses the queue for messages
+ * that do not require a specific one. The non-final fields are guarded by the lock of {@link InFlightLimiter}.
  */
 public final class TopicSendBacklogs {
 
-    /** The number of backlogs compared to choose the next queue, which bounds the cost for topics with many queues. */
+    /**
+     * The maximum number of queues that are compared when choosing the least loaded queue for new messages. This bounds
+     * the cost for topics with many queues.
+     */
     private static final int CANDIDATES = 16;
 
     final String topic;
@@ -32,28 +35,37 @@ public final class TopicSendBacklogs {
     private final Map<QueueRef, QueueSendBacklog> all = new LinkedHashMap<>();
     private List<QueueSendBacklog> writable = List.of();
     private List<String> groups = List.of();
-    /** The latest route, kept because most refreshes return the same route again. */
+    /**
+     * The topic's route as last applied, or null before the first. It is kept to skip the update when a refresh returns
+     * the same route, as most do.
+     */
     @Nullable
     private TopicRoute learned;
 
-    /** Backlogs in state READY, oldest first. */
+    /** The queues whose next batch is ready to send, in the order in which they became ready. */
     final IntrusiveList<QueueSendBacklog> ready = new IntrusiveList<>();
 
-    /** Backlogs in state LINGERING, oldest first. */
+    /** The queues whose next batch is still waiting for more messages (lingering), longest wait first. */
     final IntrusiveList<QueueSendBacklog> lingering = new IntrusiveList<>();
-    /** The backlog that takes the messages without a specific queue until its batch is sent (sticky partitioning). */
+    /**
+     * The queue that currently receives all messages without a specific queue, as in Kafka's sticky partitioning. Reset
+     * to null when that queue's batch is full or sent.
+     */
     @Nullable
     QueueSendBacklog sticky;
 
     /** Tests whether a broker group is unreachable. */
     private final Predicate<String> isDown;
 
-    /** The broker groups that were unreachable when {@link #reachable} was computed. */
+    /**
+     * The broker groups that were down when the {@link #reachable} list of queues was last computed. That list is
+     * recomputed when this set changes.
+     */
     private Set<String> downGroups = Set.of();
 
     private List<QueueSendBacklog> reachable = List.of();
     private int rotor;
-    /** The number of backlogs in state READY or IN_FLIGHT. */
+    /** The number of this topic's queues that have a batch ready to send or in flight. */
     int busy;
 
     boolean timerArmed;
@@ -78,7 +90,10 @@ public final class TopicSendBacklogs {
         this.rotor = firstQueue;
     }
 
-    /** Applies a new route. Backlogs of removed queues get no new messages, and are kept until they are empty. */
+    /**
+     * Updates the set of queues from the topic's latest route. A queue that has left the route gets no new messages,
+     * but is tracked until all its batches have finished.
+     */
     void learn(TopicRoute route) {
         if (route.equals(learned) && all.size() == writable.size()) {
             return;
@@ -98,7 +113,8 @@ public final class TopicSendBacklogs {
         writable = backlogs;
         groups = route.groups();
         reachable = reachable();
-        // Use a set, because there is one lookup per backlog and there may be 50,000 backlogs.
+        // Copy the current queues into a set, because the loop below does one lookup per queue and a topic may have
+        // 50,000 queues.
         Set<QueueSendBacklog> current = new HashSet<>(backlogs);
         if (sticky != null && !current.contains(sticky)) {
             sticky = null;
@@ -112,12 +128,18 @@ public final class TopicSendBacklogs {
         }
     }
 
-    /** Returns whether the topic has a broker group other than the backlog's to fail over to. */
+    /**
+     * Returns whether the topic is also hosted by a broker group other than the one of the given queue, so that batches
+     * for that queue could fail over.
+     */
     boolean hasOtherGroup(QueueSendBacklog backlog) {
         return groups.size() > 1 || (groups.size() == 1 && !groups.get(0).equals(backlog.queue.group()));
     }
 
-    /** Returns a backlog in a reachable broker group, if the given backlog's broker group is unreachable. */
+    /**
+     * Chooses a queue to fail over to if the given queue's broker group is down. Returns empty if that group is up, or
+     * if no other group is reachable.
+     */
     Optional<QueueSendBacklog> failoverTarget(QueueSendBacklog backlog) {
         if (writable.isEmpty() || !isDown.test(backlog.queue.group())) {
             return Optional.empty();
@@ -126,7 +148,7 @@ public final class TopicSendBacklogs {
     }
 
     /**
-     * Returns the fallback for a queue that no longer exists: queue 0 of the same broker group, which always exists.
+     * Chooses a substitute for a queue that no longer exists: queue 0 of the same broker group, which always exists.
      */
     Optional<QueueSendBacklog> fallback(QueueSendBacklog backlog) {
         return writable.stream()
@@ -137,9 +159,9 @@ public final class TopicSendBacklogs {
     }
 
     /**
-     * Chooses a queue's backlog for a rejected batch, after the route was refreshed. If the batch requires a specific
-     * queue that is gone, it goes to the queue that now has the same index in the route. The result is empty if a later
-     * batch was already sent to that queue, because the order would be broken.
+     * Chooses the queue in which to retry a rejected batch, after the topic's route was refreshed. A batch addressed to
+     * a specific queue that is gone goes to the queue that now has the same index in the route. Returns empty if a
+     * later batch was already sent to that new queue, because the retry would break the message order.
      */
     Optional<QueueSendBacklog> afterRefresh(SendBatch batch) {
         if (writable.contains(batch.backlog)) {
@@ -167,7 +189,10 @@ public final class TopicSendBacklogs {
         return writable.get(index);
     }
 
-    /** Returns the backlogs of reachable broker groups, or all backlogs if no group is reachable. */
+    /**
+     * Returns the topic's writable queues in broker groups that are up. If every group is down, returns all writable
+     * queues.
+     */
     private List<QueueSendBacklog> reachable() {
         List<QueueSendBacklog> backlogs = writable.stream()
                 .filter(backlog -> !downGroups.contains(backlog.queue.group()))
@@ -176,8 +201,9 @@ public final class TopicSendBacklogs {
     }
 
     /**
-     * Chooses the idle backlog that has been assigned the fewest messages or, if all are busy, the shortest one. Skips
-     * unreachable broker groups.
+     * Chooses the queue for a message that may go to any queue, and keeps that choice until the queue's batch is full
+     * or sent. Prefers an idle queue with the fewest messages assigned so far, and otherwise the queue with the fewest
+     * unsent batches. Skips broker groups that are down.
      */
     QueueSendBacklog next() {
         if (sticky != null && (groups.size() == 1 || !isDown.test(sticky.queue.group()))) {

@@ -1,7 +1,8 @@
 /**
- * The producer's fast path: {@link io.argosy.client.internal.batch.AccumulatingBatchSender} sends messages in compact batches, with
- * one batch in flight per queue. Messages with a message group, and those that must be sent individually, use
- * {@code internal.ordered}. The lane states and the locking are described in {@code internal.send}. Not a public API.
+ * The producer's main send path. {@link io.argosy.client.internal.batch.AccumulatingBatchSender} collects messages into
+ * batches in Argosy's binary format, and keeps one batch in flight per queue. Messages with a message group, and those
+ * that cannot be batched, use the package {@code internal.ordered} instead. The package {@code internal.send} describes
+ * the per-queue send states and the locking. Not a public API.
  */
 @NullMarked
 package io.argosy.client.internal.batch;

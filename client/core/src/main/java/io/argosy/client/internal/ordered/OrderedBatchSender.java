@@ -38,12 +38,15 @@ final class OrderedBatchSender implements AutoCloseable {
 
         void stored(OrderedMessage send, MessageId id, long queueOffset);
 
-        /** Called if the message's batch was rejected and never stored. The message may succeed if it is sent alone. */
+        /**
+         * Called if the broker rejected the whole batch that contained the message, and is known to have stored none of
+         * it. The message may still succeed if it is sent on its own.
+         */
         void rejected(OrderedMessage send, CallFailure why);
 
         void failed(OrderedMessage send, CallFailure why);
 
-        /** Called after the last message's outcome. */
+        /** Called once the results of all messages of the request have been reported. */
         void completed();
     }
 
@@ -52,7 +55,10 @@ final class OrderedBatchSender implements AutoCloseable {
     private final ProduceStreams streams;
     private final long producer;
 
-    /** One counter for all queues, since sequence numbers must increase but may have gaps. */
+    /**
+     * The last batch sequence number used. All queues share this counter, because brokers require only that a queue's
+     * sequence numbers increase, and allow gaps.
+     */
     private final AtomicLong sequence = new AtomicLong();
 
     private final AtomicInteger idCounter = new AtomicInteger();
@@ -95,8 +101,8 @@ final class OrderedBatchSender implements AutoCloseable {
         private final Map<Integer, Batch> batches = new LinkedHashMap<>();
 
         /**
-         * The number of batches without an outcome. Updating this atomic counter also makes each batch's result visible
-         * to the thread that completes the last batch.
+         * The number of this request's batches that have neither succeeded nor failed yet. Decrementing it atomically
+         * also makes each batch's result visible to the thread that completes the last batch.
          */
         private final AtomicInteger open = new AtomicInteger();
 
@@ -138,9 +144,9 @@ final class OrderedBatchSender implements AutoCloseable {
     }
 
     /**
-     * Returns whether the failure proves that no attempt stored the batch. ILLEGAL_MESSAGE_GROUP proves this even after
-     * an attempt with an unknown outcome, because the broker would have recognized a stored batch as a duplicate before
-     * it checked the message groups.
+     * Returns whether the failure proves that the batch was never stored. Normally an earlier attempt with an unknown
+     * outcome rules out such proof. The error ILLEGAL_MESSAGE_GROUP is an exception: the broker checks for duplicates
+     * first, so it would have recognized an already stored batch instead of returning that error.
      */
     private static boolean isNeverStored(CallFailure failure) {
         return failure.isRejection()

@@ -5,8 +5,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A lane: a FIFO list of messages for one broker group, which is sent with one request in flight at a time. Guarded by
- * the lock of {@link OrderedSender}.
+ * A send pipeline (lane): a FIFO list of messages for one topic and broker group. It has at most one request in flight,
+ * which preserves message order. Guarded by the lock of {@link OrderedSender}.
  */
 final class OrderedLane extends SendLane<OrderedMessage> {
 
@@ -18,8 +18,8 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     long waitingBytes;
 
     /**
-     * The number of queues over which the broker distributes message groups, from the last response. While it is 0,
-     * messages are sent individually instead of in batches.
+     * The number of queues over which the broker hashes message groups, as reported in its last response. The client
+     * needs this number to build per-queue batches, so while it is 0, messages are sent individually.
      */
     int groupQueues;
 
@@ -37,7 +37,10 @@ final class OrderedLane extends SendLane<OrderedMessage> {
 
     long retryAtNanos;
 
-    /** The highest {@link OrderedMessage#sequence} that this lane has sent. */
+    /**
+     * The highest {@link OrderedMessage#sequence} among the messages that this send pipeline has sent. It is used to
+     * detect that rerouting an older message here would break the order.
+     */
     long sentSequenceMax;
 
     OrderedLane(TopicLaneSelector topic, String brokerGroup, int number) {
@@ -76,7 +79,10 @@ final class OrderedLane extends SendLane<OrderedMessage> {
         return first;
     }
 
-    /** Removes and returns the messages that may go to any queue, oldest first. */
+    /**
+     * Removes and returns the queued messages that have no message group and no fixed queue, oldest first. Such
+     * messages can fail over to another broker group.
+     */
     List<OrderedMessage> removeMovable() {
         List<OrderedMessage> taken =
                 waiting.stream().filter(send -> send.anyQueue).toList();
@@ -85,7 +91,10 @@ final class OrderedLane extends SendLane<OrderedMessage> {
         return taken;
     }
 
-    /** Returns a relative measure of how long a new message would wait in this lane. */
+    /**
+     * Returns the number of queued messages, plus one if a request is ready to send or in flight. It is used to pick
+     * the least loaded send pipeline for a new message.
+     */
     int load() {
         return waiting.size() + (isBusy() ? 1 : 0);
     }

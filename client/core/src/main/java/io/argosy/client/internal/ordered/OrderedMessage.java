@@ -29,7 +29,7 @@ final class OrderedMessage extends PendingSend {
     private final UnbatchedForm single;
     private final @Nullable SendListener listener;
 
-    /** Whether the message requires no specific queue and has no message group. */
+    /** Whether the message may be moved to any queue, because it has no message group, queue index or partition key. */
     boolean anyQueue;
 
     /** A number that increases in the order in which the sender accepted its messages. */
@@ -63,7 +63,11 @@ final class OrderedMessage extends PendingSend {
         this.heldBytes = heldBytes;
     }
 
-    /** The message in its unbatched form. Created outside the lock, and encoded only once it cannot be batched. */
+    /**
+     * The data needed to send a message on its own, in RocketMQ's protobuf format, instead of in a batch. It is created
+     * without holding the sender's lock. The protobuf encoding is built only once it is clear that the message will not
+     * be batched.
+     */
     static final class UnbatchedForm {
 
         private final Message given;
@@ -75,7 +79,10 @@ final class OrderedMessage extends PendingSend {
         private QueueRef queue;
         private io.argosy.proto.v2.@Nullable Message encoded;
 
-        /** Creates the unbatched form. {@code half} says whether the message belongs to a transaction. */
+        /**
+         * Prepares a message for being sent outside a batch. {@code half} is true if the message belongs to a
+         * transaction.
+         */
         UnbatchedForm(Message given, MessageId id, QueueRef queue, boolean half, String namespace, Instant born) {
             this.given = given;
             this.groupHash = BytesHash.ofTag(given.messageGroup().orElse(""));
@@ -100,7 +107,10 @@ final class OrderedMessage extends PendingSend {
         }
     }
 
-    /** Returns false once the message has been encoded individually, because a retry must keep that message ID. */
+    /**
+     * Returns whether this message may still be sent in a batch. It may not once it has been encoded for individual
+     * sending, because a batch would give it a new message ID and a retry must keep the old one.
+     */
     boolean fitsInBatch() {
         return single.encoded == null;
     }

@@ -62,8 +62,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private static final long RETRY_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(50);
 
     /**
-     * The maximum difference between the deadlines of messages that share a request. It is limited because the request
-     * uses the earliest of these deadlines.
+     * The maximum difference between the deadlines of messages that are sent in one request. The request fails at the
+     * earliest of these deadlines, so a larger difference would cut short the retries of the newer messages.
      */
     private static final long SHARED_END_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -71,8 +71,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private static final int COUNT_MAX = 4096;
 
     /**
-     * The polling interval while new messages wait, to keep their order, for older messages that were sent to a broker
-     * group that has since left the route.
+     * How often a paused send pipeline checks whether it may resume after a route change. It pauses to preserve order,
+     * until older messages for a broker group that has left the route have finished.
      */
     private static final long FORMER_LANE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -146,7 +146,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             send.sequence = ++accepted;
             lane.add(send);
             topic.open++;
-            // If the topic has nothing else queued or in flight, there is nothing to batch with.
+            // If this is the topic's only unfinished message, send it at once instead of waiting for more messages to
+            // batch.
             lane.skipsLinger |= topic.open == 1;
             consider(lane);
         });
@@ -196,7 +197,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         return !ready.isEmpty();
     }
 
-    /** The messages of one request, and the deadline of its retries. */
+    /**
+     * One send request: the messages that it carries, the deadline for retrying it, and the results collected so far.
+     */
     private final class Request implements InFlightLimiter.Request {
         private final OrderedLane lane;
         private final List<OrderedMessage> sends;
@@ -204,22 +207,31 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         private final long deadlineNanos;
         private final List<OrderedMessage> toRetry = new ArrayList<>(0);
 
-        /** Messages that the broker rejected because it does not have their topic or queue, with that failure. */
+        /**
+         * The messages that the broker rejected because it does not have their topic or queue. Each is mapped to the
+         * exception to report if rerouting it fails.
+         */
         private final Map<OrderedMessage, ArgosyException> misrouted = new LinkedHashMap<>();
 
         private final List<OrderedMessage> finished;
         private final List<Runnable> outcomes;
 
-        /** The failover queue, which is set if the request was abandoned because its broker group is down. */
+        /**
+         * The queue in another broker group to which this request's messages should fail over. Present only if the
+         * request was given up because its own broker group is down.
+         */
         private Optional<QueueRef> failover = Optional.empty();
 
         /**
-         * The number of queues over which the topic distributes its message groups, if this request sends batches. It
-         * is 0 if the request sends individual messages.
+         * Selects the format of this request. If 0, the messages are sent individually. Otherwise they are sent in
+         * per-queue batches, and this is the number of queues over which message groups are hashed.
          */
         private final int groupQueues;
 
-        /** The value of {@code groupQueues} for the lane's next request. */
+        /**
+         * The {@code groupQueues} value for the next request of the same send pipeline: the number of queues over which
+         * message groups are hashed, or 0 to send the messages individually.
+         */
         private int groupQueuesAfter;
 
         Request(OrderedLane lane, List<OrderedMessage> sends, long sizeBytes, long deadlineNanos, int groupQueues) {
@@ -287,7 +299,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
     }
 
-    /** Builds the next request. Its messages share one deadline, so those with a much later deadline stay queued. */
+    /**
+     * Builds the next request from the messages queued in a ready send pipeline. A request has a single deadline, so
+     * messages whose own deadline is much later are left for a later request.
+     */
     @Override
     public InFlightLimiter.Request next() {
         OrderedLane lane = ready.remove();
@@ -323,7 +338,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         return new Request(lane, sends, sizeBytes, end, groupQueues);
     }
 
-    /** Returns the time until which the message may be retried if it is sent now. */
+    /**
+     * Returns the time until which a message may be retried. This is its delivery deadline or, if earlier, the end of
+     * the period after its first attempt in which brokers still detect duplicates.
+     */
     private static long endNanos(OrderedMessage send, long now) {
         long repeatable = (send.sent ? send.firstSentNanos : now) + RETRY_WINDOW_NANOS;
         return repeatable - send.deadlineNanos < 0 ? repeatable : send.deadlineNanos;
@@ -374,8 +392,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     /**
-     * Handles a response, which normally has one status per message. If it has none, its overall status applies to all
-     * messages.
+     * Handles the response to a request of individual messages. The response normally has one status per message. If
+     * those are missing, all messages of the request fail with one error.
      */
     private void answered(Request request, SendMessageResponse answer) {
         if (answer.getEntriesCount() != request.sends.size()) {
@@ -446,7 +464,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
     }
 
-    /** Ends the request. If it used a stale route, the messages queued behind it wait until the route is refreshed. */
+    /**
+     * Completes a request whose results are known. If the broker rejected some messages because of a stale route, the
+     * route is refreshed first. Later messages wait meanwhile, which preserves the order.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // The refresh never fails.
     private void finish(Request request) {
         if (request.misrouted.isEmpty()) {
@@ -460,8 +481,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     /**
-     * Requeues the messages that were rejected because of a stale route, using the current route, or fails them. Called
-     * with the lock held.
+     * Handles the messages that a broker rejected because the client's route was stale. Requeues each according to the
+     * refreshed route, or fails it if that is not possible. Called with the lock held.
      */
     private void reroute(Request request, boolean retry) {
         Map<OrderedLane, List<OrderedMessage>> moved = new LinkedHashMap<>();
@@ -488,8 +509,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         try {
             queue = from.topic.place(send.given);
         } catch (CallFailure noQueue) {
-            // Drop this exception, because the caller reports the broker's rejection, which also says that the queue is
-            // missing.
+            // The new route has no queue for the message. Ignore this exception: the caller reports the broker's
+            // original error, which says the same.
             return Optional.empty();
         }
         OrderedLane to = queue.group().equals(from.brokerGroup) ? from : from.topic.lane(send.groupHash, queue.group());
@@ -536,8 +557,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     /**
-     * Fails over the queued messages that may go to any queue, to a queue in another broker group. They are placed
-     * ahead of the messages that already wait for that broker group, because they are older. Called with the lock held.
+     * Moves queued messages away from a broker group that is down, to the given queue in another broker group. Only
+     * messages that may go to any queue are moved. They are placed ahead of the messages already queued there, because
+     * they are older. Called with the lock held.
      */
     private void move(OrderedLane from, QueueRef queue) {
         OrderedLane to = from.topic.lane(0, queue.group());

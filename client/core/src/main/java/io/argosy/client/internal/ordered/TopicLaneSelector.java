@@ -48,23 +48,27 @@ final class TopicLaneSelector {
     private volatile WritableQueues places;
 
     /**
-     * The round-robin position for messages that may go to any queue. It advances once per request, so that a request
-     * covers few queues: the cluster stores a request's messages for one queue as one log entry.
+     * The round-robin position for messages that may go to any queue. It advances once per request, not once per
+     * message, so that each request covers few queues. That saves log entries, because brokers write one entry per
+     * queue in a request.
      */
     private volatile int turn;
 
     private final Map<String, List<OrderedLane>> lanes = new HashMap<>();
 
-    /** The number of accepted messages that have no outcome yet. */
+    /**
+     * The number of this topic's messages that the producer has accepted, and that have neither succeeded nor failed
+     * yet.
+     */
     int open;
 
     /** The time at which the last request was sent. */
     long lastSentNanos;
 
     /**
-     * Creates the state of a topic without messages.
+     * Creates the selector for one topic, with no messages queued.
      *
-     * @param firstQueue the initial round-robin position
+     * @param firstQueue the initial round-robin position among the topic's queues
      * @param isDown tests whether a broker group is unreachable
      */
     TopicLaneSelector(TopicRoute route, int firstQueue, long nowNanos, Predicate<String> isDown) {
@@ -82,7 +86,8 @@ final class TopicLaneSelector {
     }
 
     /**
-     * Chooses the message's queue. Called without the lock, because the message is encoded before its lane is known.
+     * Chooses the queue for a message. Called without the sender's lock, because the chosen queue is needed to encode
+     * the message, which happens before that lock is taken.
      */
     QueueRef place(Message message) {
         WritableQueues now = places;
@@ -103,7 +108,10 @@ final class TopicLaneSelector {
         return Partitioner.ref(queues.get(wanted.getAsInt()));
     }
 
-    /** Returns a queue in a reachable broker group, if the given group is unreachable. Called without the lock. */
+    /**
+     * Chooses a queue in another broker group to fail over to, if the given broker group is down. Returns empty if that
+     * group is up or no other group is reachable. Called without the sender's lock.
+     */
     Optional<QueueRef> failoverTarget(String brokerGroup) {
         WritableQueues now = places;
         if (now.queues.isEmpty() || !isDown.test(brokerGroup)) {
@@ -125,8 +133,9 @@ final class TopicLaneSelector {
     }
 
     /**
-     * Chooses a message group's broker group by rendezvous hashing. All producers thus agree, and adding or removing a
-     * broker group moves only the message groups of that broker group.
+     * Chooses the broker group (Raft group) that stores the messages of a message group (ordering key), by rendezvous
+     * hashing. All producers therefore make the same choice. Adding or removing a broker group moves only the keys that
+     * map to that group.
      */
     static String brokerGroupOf(String messageGroup, List<String> brokerGroups) {
         String best = brokerGroups.get(0);
@@ -174,10 +183,10 @@ final class TopicLaneSelector {
     }
 
     /**
-     * Returns whether this send pipeline (lane) must wait to preserve message order after a route change. It waits
-     * while the lane with the same index has unfinished messages for a running broker group that has left the route.
-     * Those messages are older, and they move to this lane if that broker group rejects them. Called with the lock
-     * held.
+     * Returns whether the given send pipeline (lane) must pause to preserve message order after a route change. It must
+     * while older messages are still unfinished in the corresponding lane of a broker group that is up but has left the
+     * route. If that group rejects the older messages, they move to the given lane and must be sent first. Called with
+     * the lock held.
      */
     boolean awaitsFormerLane(OrderedLane lane) {
         List<String> current = places.route.groups();

@@ -13,7 +13,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 
-/** Follows the routes of the topics whose queues are all assigned to one pull consumer. */
+/**
+ * Keeps a pull consumer's queue assignment up to date for topics that were assigned to it as a whole. It watches each
+ * topic's route, starts reading queues that appear, and stops reading queues whose broker group is gone.
+ */
 public final class AssignedTopicRouteWatcher {
 
     private final ClusterLink link;
@@ -23,7 +26,10 @@ public final class AssignedTopicRouteWatcher {
     private final Consumer<TopicRoute> routes = this::follow;
     private final Map<String, NewQueueAutoAssigner> topics = new ConcurrentHashMap<>();
 
-    /** The positions of dropped queues, which are kept because their broker group may recover. */
+    /**
+     * The read positions of queues that the consumer stopped reading because their broker group was gone. They are kept
+     * so that reading can resume there if the group returns.
+     */
     private final Map<QueueRef, SavedPosition> stopped = new ConcurrentHashMap<>();
 
     private record SavedPosition(ByteString groupUuid, long position) {}
@@ -48,14 +54,20 @@ public final class AssignedTopicRouteWatcher {
         link.onRoute(routes);
     }
 
-    /** Starts tracking a topic, whose given queues are already being read. */
+    /**
+     * Starts watching a topic's route for new and removed queues. {@code queues} are the topic's queues that the
+     * consumer is already reading.
+     */
     public void add(String topic, Collection<QueueRef> queues) {
         stopped.keySet().removeIf(queue -> queue.topic().equals(topic));
         topics.computeIfAbsent(topic, first -> new NewQueueAutoAssigner(this::start, this::begin))
                 .add(queues);
     }
 
-    /** Resumes a dropped queue at its position, unless its broker group was replaced by a new one of the same name. */
+    /**
+     * Returns the offset at which to start reading a queue that has appeared in the route. A queue that was read before
+     * resumes at its saved position, unless its broker group has since been replaced by a new group of the same name.
+     */
     private CompletableFuture<Long> start(QueueRef queue) {
         SavedPosition before = stopped.get(queue);
         if (before == null) {

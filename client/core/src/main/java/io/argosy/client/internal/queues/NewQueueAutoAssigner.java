@@ -43,13 +43,17 @@ public final class NewQueueAutoAssigner {
         this.begin = begin;
     }
 
-    /** Returns whether the route is already applied. Most routes are unchanged, and one may have 50,000 queues. */
+    /**
+     * Returns whether this topic route has already been fully applied, so that the caller can skip it. Skipping matters
+     * because most refreshes return an unchanged route, which may have 50,000 queues.
+     */
     boolean follows(TopicRoute route) {
         return route.equals(followed) && known.size() == route.queues().size();
     }
 
     /**
-     * Starts reading the route's queues. After that, drops the queues outside the route whose broker group is down.
+     * Applies a topic's route. First starts reading the queues that are new in the route. Then stops reading each queue
+     * that is no longer in the route and whose broker group is down.
      *
      * @param end stops reading a queue
      */
@@ -65,17 +69,23 @@ public final class NewQueueAutoAssigner {
         });
     }
 
-    /** Records queues that are already being read. */
+    /** Marks the given queues as already being read, so that they are not treated as new. */
     public void add(Collection<QueueRef> queues) {
         known.addAll(queues);
     }
 
-    /** Starts reading the new queues. A queue that cannot be read yet is retried on the next call. */
+    /**
+     * Starts reading those of the given queues that are not being read yet. If a queue's start offset cannot be
+     * determined, the next call tries that queue again.
+     */
     public void follow(Collection<QueueRef> queues) {
         beginNew(queues);
     }
 
-    /** Starts reading the new queues. The future fails if one of them cannot be read yet. */
+    /**
+     * Starts reading those of the given queues that are not being read yet. The returned future fails if the start
+     * offset of any of them cannot be determined.
+     */
     private CompletableFuture<Void> beginNew(Collection<QueueRef> queues) {
         List<CompletableFuture<Long>> begun = new ArrayList<>();
         for (QueueRef queue : queues) {
