@@ -36,7 +36,8 @@ public final class Delay {
             boolean recalled = producer.recall("reminders", handle);
             out.println(recalled ? "The dentist is cancelled: nobody gets that reminder." : "Too late to cancel.");
 
-            // Waits up to 20 s for a message.
+            // This call waits up to 20 s for a message. The 30 s argument is how long a received message stays hidden
+            // from other consumers.
             for (ReceivedMessage message : consumer.receive(10, Duration.ofSeconds(30))) {
                 long millis = Duration.between(message.bornAt(), Instant.now()).toMillis();
                 out.println("After " + millis + " ms: " + new String(message.body(), UTF_8));

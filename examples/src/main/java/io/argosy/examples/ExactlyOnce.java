@@ -30,7 +30,7 @@ public final class ExactlyOnce {
 
             ReceivedMessage slow = receive(consumer);
             out.println("The first worker takes the order, and is too slow.");
-            consumer.changeInvisible(slow, Duration.ZERO); // Simulates the expiry of its 30 seconds.
+            consumer.changeInvisible(slow, Duration.ZERO); // Simulates the expiry of the 30 s lease.
 
             ReceivedMessage order = receive(consumer);
             out.println("So the second worker gets the order, too.");

@@ -60,14 +60,18 @@ public final class InTransaction {
         return Message.builder("payments", "10 euros".getBytes(UTF_8)).keys(id).build();
     }
 
-    /** Answers the status check that the cluster sends to any producer after some seconds without a decision. */
+    /**
+     * Decides whether a transaction commits. The cluster asks one of the topic's producers when a transaction has been
+     * neither committed nor rolled back for some seconds.
+     */
     private static TransactionDecision check(ReceivedMessage message, Set<String> database, PrintStream out) {
         String id = message.keys().get(0);
         if (database.contains(id)) {
             out.println("The cluster asks about " + id + ": it was paid.");
             return TransactionDecision.COMMIT;
         }
-        // The payment may still be in progress. In this example, no payment takes longer than a minute.
+        // The payment is not in the database, but may still be in progress. Roll back only after a minute, because no
+        // payment in this example takes longer.
         boolean mayStillCome = message.bornAt().isAfter(Instant.now().minusSeconds(60));
         return mayStillCome ? TransactionDecision.UNKNOWN : TransactionDecision.ROLLBACK;
     }

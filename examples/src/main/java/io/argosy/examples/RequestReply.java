@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Request and reply: a message's tag names its recipient, and each request names the tag for its reply. */
+/**
+ * An example of request and reply over one topic. Each message is tagged with the name of its recipient, and each
+ * request carries the tag to put on the reply.
+ */
 public final class RequestReply {
 
     /** The name of this requester. Each process needs a unique name that stays the same across restarts. */

@@ -33,7 +33,10 @@ public final class ArgosyCluster implements AutoCloseable {
 
     private static final String USER = "test";
 
-    /** The request timeout of internal clients, which is longer than the default to allow for a busy machine. */
+    /**
+     * The request timeout of the clients that this class creates for its own use. It is longer than the default, to
+     * allow for a busy machine.
+     */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     private final Path folder;
@@ -62,7 +65,7 @@ public final class ArgosyCluster implements AutoCloseable {
         return start(UnaryOperator.identity());
     }
 
-    /** Starts a cluster on the claimed ports, or on other free ports if any of them is in use. */
+    /** Starts a cluster on the reserved ports, or on other free ports if any reserved port is in use. */
     static ArgosyCluster startOn(PortBlockReservation claim) {
         return start(free -> claim.ports().areFree() ? claim.ports() : free);
     }
@@ -139,7 +142,7 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    /** Returns a new client, which has no stale routes. */
+    /** Waits for a leader and returns a new client. An existing client could have cached stale topic routes. */
     private ArgosyClient newClient() {
         leader();
         return client().requestTimeout(REQUEST_TIMEOUT).build();
@@ -186,12 +189,13 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /**
-     * Advances the cluster's clock. When this method returns, the delayed messages that became due are in their topics,
-     * leases and retry delays up to that length have expired, and messages past their retention are deleted. Status
-     * checks for open transactions follow shortly afterward. Connections, long polls, timeouts and elections still use
-     * real time.
+     * Advances the cluster's clock by the given time. When this method returns, the delayed messages that became due
+     * are in their topics, and messages past their retention are deleted. Message leases and retry delays no longer
+     * than {@code time} have expired. Status checks for open transactions follow shortly afterward. Connections, long
+     * polls, timeouts and elections still use real time.
      *
-     * @throws IllegalArgumentException if the time is negative, or the total would exceed 50 years
+     * @throws IllegalArgumentException if the time is negative, or the clock would be advanced by more than 50 years in
+     *     total
      */
     public void pass(Duration time) {
         replicas().pass(time);
@@ -221,7 +225,10 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    /** Reports a server failure that has not been reported yet, such as one after the last test. */
+    /**
+     * Throws an {@code AssertionError} if a server has failed and no test has been told yet, for example because it
+     * failed after the last test.
+     */
     void reportFailureOnce() {
         if (!failureReported) {
             requireNoFailure();
@@ -240,7 +247,7 @@ public final class ArgosyCluster implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException exiting) {
-            // The JVM is exiting, and the hook will find nothing left to do.
+            // The JVM is already exiting. The shutdown hook may still run, but the cluster is already stopped.
         }
         if (untold) {
             requireNoFailure();

@@ -77,7 +77,10 @@ final class ArgosyExtension
         cluster(context);
     }
 
-    /** Leaves annotated parameters, such as Spring's {@code Autowired} ones, to other extensions. */
+    /**
+     * Accepts parameters of the cluster and client types. Annotated parameters, such as those with Spring's
+     * {@code Autowired}, are left to other extensions.
+     */
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
         Class<?> type = parameter.getParameter().getType();
@@ -119,7 +122,7 @@ final class ArgosyExtension
 
     @Override
     public void afterAll(ExtensionContext context) {
-        // This method is also called if the cluster could not start.
+        // Look the cluster up without creating it, because JUnit also calls this method if the cluster could not start.
         find(owner(context), ArgosyCluster.class).ifPresent(ArgosyCluster::reportFailureOnce);
     }
 
@@ -131,7 +134,8 @@ final class ArgosyExtension
     }
 
     /**
-     * Returns the context that owns the cluster. Nested classes use the outermost one, unless they request their own.
+     * Returns the JUnit context whose lifetime the cluster shares. A nested test class uses the context of its
+     * outermost annotated class, unless it requests its own cluster.
      */
     private static ExtensionContext owner(ExtensionContext context) {
         ExtensionContext owner = context;
@@ -156,9 +160,12 @@ final class ArgosyExtension
         return context.getElement().flatMap(element -> AnnotationSupport.findAnnotation(element, ArgosyTest.class));
     }
 
-    /** Returns the context's value of the type, creating it on first use. The value is closed with the context. */
+    /**
+     * Returns the object of the given type that is stored in the JUnit context, creating it on first use. {@code end}
+     * is called on the object when the context closes.
+     */
     private static <T> T getOrCreate(ExtensionContext context, Class<T> type, Supplier<T> make, Consumer<T> end) {
-        // JUnit 5 and 6 have different names for the store's compute-if-absent method.
+        // Lock instead of using the JUnit store's compute-if-absent method, which has different names in JUnit 5 and 6.
         synchronized (context) {
             return find(context, type).orElseGet(() -> {
                 T made = make.get();
@@ -173,12 +180,18 @@ final class ArgosyExtension
                 .map(kept -> type.cast(kept.value));
     }
 
-    /** Returns a key that includes the context, because a store also returns the values of enclosing contexts. */
+    /**
+     * Returns the key for a value in JUnit's extension store. The key includes the context's ID, because a lookup would
+     * otherwise also find the values of enclosing contexts.
+     */
     private static Object key(ExtensionContext context, Class<?> type) {
         return List.of(context.getUniqueId(), type);
     }
 
-    /** A stored value with its cleanup. JUnit up to 5.12 closes the first interface, and later versions the second. */
+    /**
+     * A value in JUnit's extension store, with its cleanup action. It implements two interfaces because JUnit up to
+     * 5.12 closes only a {@code CloseableResource}, and later versions close an {@code AutoCloseable}.
+     */
     @SuppressWarnings("deprecation")
     private record CloseableValue(Object value, Runnable end)
             implements ExtensionContext.Store.CloseableResource, AutoCloseable {

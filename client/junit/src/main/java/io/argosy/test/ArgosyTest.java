@@ -24,6 +24,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ArgosyExtension.class)
 public @interface ArgosyTest {
 
-    /** Whether the class gets its own cluster. Set this if it kills replicas or advances the clock while others run. */
+    /**
+     * Whether the test class gets its own cluster instead of the shared one. Set this if the class kills replicas or
+     * advances the clock while other test classes run in parallel.
+     */
     boolean own() default false;
 }

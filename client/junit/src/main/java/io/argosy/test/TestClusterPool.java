@@ -8,7 +8,10 @@ import java.util.Optional;
 /** Assigns clusters to the classes of one test run, and closes them. Thread-safe, for classes that run in parallel. */
 final class TestClusterPool {
 
-    /** The system property for the endpoints, which Spring also reads as a configuration property. */
+    /**
+     * The system property in which the test cluster's address is published. Spring also reads it as a configuration
+     * property.
+     */
     static final String ENDPOINTS = "argosy.endpoints";
 
     private final Optional<String> endpointsBefore = Optional.ofNullable(System.getProperty(ENDPOINTS));
@@ -19,8 +22,9 @@ final class TestClusterPool {
     private Optional<ArgosyCluster> shared = Optional.empty();
 
     /**
-     * The ports of the shared cluster, which stay reserved when that cluster is replaced. Spring caches contexts with
-     * these addresses for later test classes, so another process must not start a cluster on them.
+     * The ports of the cluster that test classes share. They stay reserved when that cluster is replaced, because
+     * Spring caches application contexts with these addresses for later test classes. No other process may therefore
+     * start a cluster on them.
      */
     private final PortBlockReservation ports = PortBlockReservation.take(1);
 

@@ -23,7 +23,10 @@ final class TopicBodyReader {
     private static final int TOPIC_NOT_FOUND = 40402;
     private static final Duration POLL = Duration.ofSeconds(1);
 
-    /** The number of consecutive empty polls before giving up, which is enough for a very busy machine. */
+    /**
+     * The number of consecutive empty polls after which reading the topic fails. It is high enough for a very busy
+     * machine.
+     */
     private static final int EMPTY_POLLS_MAX = 120;
 
     private record Body(Instant storedAt, String text) {}
@@ -54,7 +57,8 @@ final class TopicBodyReader {
     private static List<String> read(String topic, PullConsumer consumer, Map<QueueRef, Long> ends) {
         List<Body> bodies = new ArrayList<>();
         int emptyPolls = 0;
-        // Retention may delete messages during the read.
+        // Read until every queue reaches its end offset. After an empty poll, also check the queue's first offset,
+        // because retention may have deleted the remaining messages.
         while (emptyPolls == 0
                 ? isShort(ends, consumer::position)
                 : isShort(ends, queue -> Math.max(consumer.position(queue), consumer.beginningOffset(queue)))) {

@@ -78,7 +78,10 @@ public final class ArgosyAutoConfiguration {
         return new LazyTransactionChecker(beans);
     }
 
-    /** Creates the producer eagerly, so that it answers status checks for transactions from before a restart. */
+    /**
+     * Creates the producer eagerly, so that it can answer the broker's status checks for transactions that were left
+     * open before the application restarted.
+     */
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
@@ -120,7 +123,10 @@ public final class ArgosyAutoConfiguration {
         }
     }
 
-    /** Declares the health indicator. Spring Boot 3 has the interface in another package, and gets no indicator. */
+    /**
+     * Declares the health indicator. It is not available on Spring Boot 3, whose {@code HealthIndicator} interface is
+     * in a different package.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "org.springframework.boot.health.contributor.HealthIndicator")
     static final class Health {

@@ -51,8 +51,8 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
         consumers = found.stream().map(PushConsumer.Builder::build).toList();
         ended = new CompletableFuture<>();
         if (!consumers.isEmpty()) {
-            // The client's threads are daemons, so an application that has only listeners would exit without this
-            // thread.
+            // Start a non-daemon thread to keep the JVM alive. The client's threads are daemons, so an application that
+            // has only listeners would otherwise exit.
             Thread keeper = new Thread(ended::join, "argosy-listeners");
             keeper.setDaemon(false);
             keeper.start();
@@ -61,8 +61,8 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     }
 
     /**
-     * Waits until the running listener calls have ended and are acknowledged, and interrupts them after 30 s. Must not
-     * be called from a listener.
+     * Stops all listeners, and waits until the messages that they are processing are finished and acknowledged.
+     * Listener calls that are still running after 30 s are interrupted. Must not be called from a listener.
      */
     @Override
     public void stop() {

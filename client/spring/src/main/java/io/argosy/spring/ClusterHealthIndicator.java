@@ -10,8 +10,8 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
 /**
- * Reports UP while at least one broker group has a leader. One failed group among several affects only the topics that
- * are hosted on that group alone.
+ * A Spring health indicator that reports UP while at least one broker group has a leader. One leader is enough, because
+ * a failed broker group affects only the topics that no other group hosts.
  */
 final class ClusterHealthIndicator implements HealthIndicator {
 
@@ -37,7 +37,10 @@ final class ClusterHealthIndicator implements HealthIndicator {
                 .build();
     }
 
-    /** Returns the leader if it is connected. A name server keeps reporting the last leader after it disconnects. */
+    /**
+     * Returns the address of the broker group's leader, if the leader is connected to the name server. A name server
+     * keeps listing the last leader after that leader disconnects.
+     */
     private static Optional<String> leader(ClusterDescription.Group group) {
         return group.leader()
                 .filter(ClusterDescription.Replica::connected)

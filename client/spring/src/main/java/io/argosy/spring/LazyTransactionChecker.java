@@ -15,7 +15,10 @@ final class LazyTransactionChecker implements SmartInitializingSingleton {
 
     private final ListableBeanFactory beans;
 
-    /** The checker. The initial one answers UNKNOWN, so the cluster checks again later. */
+    /**
+     * The application's transaction checker. Until that bean exists, a placeholder answers UNKNOWN, so that the broker
+     * asks again later.
+     */
     private volatile TransactionChecker checker = message -> TransactionDecision.UNKNOWN;
 
     LazyTransactionChecker(ListableBeanFactory beans) {
@@ -26,7 +29,7 @@ final class LazyTransactionChecker implements SmartInitializingSingleton {
         return beans.getBeanNamesForType(TransactionChecker.class).length > 0;
     }
 
-    /** Registers the checker with the producer, if the application declares one. */
+    /** Registers the application's transaction checker bean with the producer, if such a bean is declared. */
     void addTo(Producer.Builder producer, List<String> topics) {
         if (exists()) {
             producer.transactionChecker(

@@ -32,8 +32,9 @@ final class ListenerMethod implements MessageListener {
     /**
      * Validates and wraps a listener method.
      *
-     * @param declared the method as declared in the class behind the proxy
-     * @param converter supplies the converter; called only if the parameter type needs one
+     * @param declared the method as declared in the bean's own class, not in its proxy
+     * @param converter supplies the converter from message bodies to the method's parameter type; called only if that
+     *     type needs conversion
      * @throws IllegalArgumentException if the method is not a valid listener
      */
     ListenerMethod(Object bean, Method declared, Class<?> beanClass, Supplier<MessageConverter> converter) {
@@ -94,7 +95,7 @@ final class ListenerMethod implements MessageListener {
 
     private static Object convert(Message<byte[]> body, MethodParameter parameter, MessageConverter converter) {
         Class<?> type = parameter.getParameterType();
-        // The parameter provides the element type of a generic collection.
+        // Pass the method parameter as a hint, so that the converter knows the element type of a generic collection.
         Object value = converter instanceof SmartMessageConverter smart
                 ? smart.fromMessage(body, type, parameter)
                 : converter.fromMessage(body, type);

@@ -28,7 +28,10 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.classreading.SimpleMetadataReaderFactory;
 import org.springframework.util.ClassUtils;
 
-/** Finds the {@link ArgosyListener} methods of all beans, including lazy ones, and validates them before any starts. */
+/**
+ * Finds the {@link ArgosyListener} methods of all beans, including lazy beans, and validates all of them before any
+ * listener starts.
+ */
 record ListenerMethodScanner(
         ConfigurableListableBeanFactory beans,
         Environment environment,
@@ -45,7 +48,7 @@ record ListenerMethodScanner(
     List<PushConsumer.Builder> consumers() {
         List<PushConsumer.Builder> consumers = new ArrayList<>();
         for (String name : beans.getBeanNamesForType(Object.class)) {
-            // The bean behind a scoped proxy is reached through that proxy.
+            // Skip the target bean of a scoped proxy, because its listener methods are found through the proxy bean.
             Class<?> target =
                     ScopedProxyUtils.isScopedTarget(name) ? null : AutoProxyUtils.determineTargetClass(beans, name);
             if (target != null) {
@@ -72,13 +75,17 @@ record ListenerMethodScanner(
                                 + "); add its library, or move the listeners to another bean",
                         e);
             }
-            // Library beans may have methods that refer to optional classes, which the application lacks.
+            // Skip this bean, which has no listeners. Beans of libraries may have methods that refer to optional
+            // classes that are not on the class path.
             log.debug("not searched for listeners class={}", type.getName(), e);
             return Map.of();
         }
     }
 
-    /** Inspects the class files of the type and its supertypes, which works even if they refer to missing classes. */
+    /**
+     * Returns whether the type or a supertype declares a listener method. It reads the class files, because reflection
+     * fails on a class that refers to missing classes.
+     */
     private static boolean hasListener(Class<?> type) {
         return Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
                         .anyMatch(ListenerMethodScanner::hasListener)

@@ -8,12 +8,16 @@ import org.springframework.messaging.converter.MessageConverter;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the converter between message bodies and the application's types: its {@link MessageConverter} bean, or else
- * JSON with Spring Boot's mapper. The JSON converter is not a bean, so that other libraries do not pick it up.
+ * Finds the converter between message bodies and the application's types. It is the application's
+ * {@link MessageConverter} bean if there is one, and otherwise a JSON converter that uses Spring Boot's mapper. The
+ * JSON converter is not registered as a bean, so that other libraries do not pick it up.
  */
 record PayloadConverters(ConfigurableListableBeanFactory beans) {
 
-    /** A JSON library, with its classes given by name because they may not be on the class path. */
+    /**
+     * The class names of a JSON library's mapper and Spring message converter. They are strings because the library may
+     * not be on the class path.
+     */
     private record JsonLibrary(String mapper, String converter) {}
 
     private static final List<JsonLibrary> JSON_LIBRARIES = List.of(

@@ -10,8 +10,9 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.core.convert.ConverterNotFoundException;
 
 /**
- * Interprets {@code ARGOSY_TLS} as a boolean, as the CLI does. Spring treats it as a value for the whole of
- * {@code argosy.tls}, and fails to start unless a nested key is also set. A converter would hide the nested keys.
+ * Lets the environment variable {@code ARGOSY_TLS} switch TLS on or off, as it does for the CLI. Spring would otherwise
+ * try to bind the boolean to the whole {@code argosy.tls} property group, and fail to start unless a nested property is
+ * also set. A Spring type converter cannot solve this, because it would hide the nested properties.
  */
 final class TlsFlagBindAdvisor implements ConfigurationPropertiesBindHandlerAdvisor {
 

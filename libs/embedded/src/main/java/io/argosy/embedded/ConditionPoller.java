@@ -10,19 +10,21 @@ import java.util.function.Supplier;
 /** Polls until the servers in this process reach a condition. */
 final class ConditionPoller {
 
-    /** The timeout, which is long enough for a very busy machine. */
+    /** The maximum time to wait for a condition, which is long enough for a very busy machine. */
     static final Duration MAX = Duration.ofMinutes(2);
 
     private static final long POLL_MILLIS = 10;
 
     private ConditionPoller() {}
 
-    /** Like {@link #await}, for a boolean condition. */
+    /** Polls until the condition is true, with the same timeout as {@link #await}. */
     static void until(String what, BooleanSupplier condition) {
         await(what, () -> Optional.of(condition.getAsBoolean()).filter(holds -> holds));
     }
 
-    /** Like {@link #await}, until the check reports no problem. The timeout error names the last problem. */
+    /**
+     * Polls until {@code check} returns no problem description. After a timeout, the exception names the last problem.
+     */
     static void untilNoProblem(Supplier<Optional<String>> check) {
         AtomicReference<String> last = new AtomicReference<>("");
         await(() -> "the cluster to be ready (" + last.get() + ")", () -> {
@@ -33,7 +35,7 @@ final class ConditionPoller {
     }
 
     /**
-     * Polls until there is a result.
+     * Polls the supplier until it returns a value, and returns that value.
      *
      * @param what a description of the awaited event, for the error message
      * @throws IllegalStateException after {@link #MAX}, or if the thread is interrupted

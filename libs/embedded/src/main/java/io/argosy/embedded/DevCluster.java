@@ -37,14 +37,25 @@ public final class DevCluster implements AutoCloseable {
 
     public static final int GROUPS_MAX = 9;
 
-    /** The number of attempts to start, because another process may bind a port after it was found free. */
+    /**
+     * The maximum number of attempts to start the cluster. An attempt fails if another process binds one of the ports
+     * after that port was found free.
+     */
     private static final int PORT_ATTEMPTS = 20;
 
-    /** The use of the cluster, which determines its Raft settings. */
+    /**
+     * Whether the cluster is for development or for tests, which determines its log segment size and election timeouts.
+     */
     private enum Purpose {
-        /** Uses smaller segments, because three logs share one disk and default-size segments would be mostly empty. */
+        /**
+         * Uses smaller log segments than production, because the logs of three replicas share one disk and default-size
+         * segments would be mostly empty.
+         */
         DEVELOPMENT(64L << 20),
-        /** Uses very small segments, because each is preallocated with zeros and most tests fill none. */
+        /**
+         * Uses very small log segments, because each segment is preallocated with zeros and most tests do not fill even
+         * one.
+         */
         TESTS(8L << 20);
 
         private final long segmentBytes;
@@ -69,7 +80,10 @@ public final class DevCluster implements AutoCloseable {
             RaftConfig.ReplicationLimits.DEFAULT.readerThreads(),
             RaftConfig.ReplicationLimits.DEFAULT.catchupBytesPerSecond());
 
-    /** Requires TLS between servers, which is safe because all of them run this version. */
+    /**
+     * The TLS settings, which require TLS between servers. No server can be too old for that, because all of them run
+     * in this process.
+     */
     private static final ServerTlsConfig ENCRYPTION = new ServerTlsConfig(Optional.empty(), TlsUse.REQUIRED);
 
     /**
@@ -84,12 +98,18 @@ public final class DevCluster implements AutoCloseable {
 
         private static final Set<String> ALL = Set.of("0.0.0.0", "::");
 
-        /** Returns the hosts. A null advertised host means the listen address, or loopback if that is a wildcard. */
+        /**
+         * Creates the pair of listen and advertised hosts. If {@code advertised} is null, the listen address is
+         * advertised, or loopback if the listen address is a wildcard.
+         */
         public static Hosts of(String listen, @Nullable String advertised) {
             return new Hosts(listen, advertised != null ? advertised : ALL.contains(listen) ? LOOPBACK.listen : listen);
         }
 
-        /** Returns the host under which this process reaches the cluster. */
+        /**
+         * Returns the host at which clients in this process connect to the cluster: the listen address, or loopback if
+         * that is a wildcard.
+         */
         private String here() {
             return ALL.contains(listen) ? LOOPBACK.listen : listen;
         }
@@ -113,8 +133,9 @@ public final class DevCluster implements AutoCloseable {
     private final EmbeddedBrokerGroup replicas;
 
     /**
-     * Starts all servers, and bootstraps the broker groups if the directory is new. Returns before a leader is elected.
-     * A replica failure halts the process, because a degraded cluster would hide the fault.
+     * Starts all servers, and bootstraps the broker groups if the data directory is new. Returns before a leader is
+     * elected. A fatal error in any replica halts the process, because the error would go unnoticed if the other
+     * replicas kept serving.
      *
      * @throws ServerStartException if the cluster cannot start; no server is left running
      */
@@ -124,8 +145,8 @@ public final class DevCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a cluster for tests on loopback, with claimed ports and relaxed timeouts. Returns before a leader is
-     * elected.
+     * Starts a cluster for tests on loopback, with reserved ports and longer election timeouts. Returns before a leader
+     * is elected.
      *
      * @param folder a new data directory
      * @param chosen selects the ports to use, given a block of free ports
@@ -200,7 +221,10 @@ public final class DevCluster implements AutoCloseable {
         return names(false);
     }
 
-    /** Returns the names of the removed broker groups, which still start but which name servers do not advertise. */
+    /**
+     * Returns the names of the broker groups that were removed from the cluster. Their replicas are still started, but
+     * name servers do not advertise them to clients.
+     */
     public List<String> removedGroups() {
         return names(true);
     }

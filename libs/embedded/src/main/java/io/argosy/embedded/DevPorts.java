@@ -16,9 +16,11 @@ import java.util.stream.IntStream;
 /**
  * The ports of a development cluster.
  *
- * @param namesrv the name server's client port; the next two are its registration and health ports
- * @param replicas the client port of each replica; the next three are its peer, admin and health ports
- * @param groups the number of broker groups; each additional group has one replica, whose ports follow the others
+ * @param namesrv the name server's client port; the next two port numbers are its registration and health ports
+ * @param replicas the client port of each replica of the first broker group; the next three port numbers are that
+ *     replica's peer, admin and health ports
+ * @param groups the number of broker groups; each group after the first has one replica, whose ports come after those
+ *     of the previous group
  */
 public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
 
@@ -61,7 +63,8 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
     }
 
     /**
-     * Returns a block of ports for the given number of broker groups that is currently free and unclaimed.
+     * Returns a block of ports for the given number of broker groups. The ports are currently neither in use nor
+     * reserved by another cluster.
      *
      * @throws ServerStartException if there is no such block
      */
@@ -71,12 +74,15 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         }
     }
 
-    /** Returns these ports with only the first replica, for a cluster that starts faster. */
+    /** Returns a copy with the ports of only the first replica, for a single-replica cluster that starts faster. */
     public DevPorts alone() {
         return new DevPorts(namesrv, replicas.subList(0, 1), groups);
     }
 
-    /** Stops at the first port in use, because probing a port can prevent a restarting replica from binding it. */
+    /**
+     * Returns whether all ports of the cluster are free. The check stops at the first port in use, because it briefly
+     * binds each port, which could keep another cluster's restarting replica from binding that port.
+     */
     public boolean areFree() {
         return all().allMatch(DevPorts::isFree);
     }
@@ -115,7 +121,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         }
     }
 
-    /** Returns the console's port, which follows the name server's ports. */
+    /** Returns the port of the web console, which comes right after the name server's ports. */
     public int console() {
         return namesrv + PORTS_OF_NAMESRV;
     }
@@ -124,7 +130,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         return new HostPort(LOOPBACK, namesrv + offset);
     }
 
-    /** Returns the addresses by replica ID, starting at 1. */
+    /** Returns each replica's client, peer and admin addresses, by replica ID. IDs start at 1. */
     public SortedMap<Integer, ReplicaAddresses> addresses() {
         SortedMap<Integer, ReplicaAddresses> addresses = new TreeMap<>();
         for (int i = 0; i < replicas.size(); i++) {

@@ -22,16 +22,22 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
 /**
- * Controls the replicas of one broker group in this process, and their clock. Thread-safe: operations are serialized,
- * so no replica is queried while it is being killed. Invalid arguments cause an {@link IllegalArgumentException}, and
- * operations that are currently impossible an {@link IllegalStateException}.
+ * Starts, kills and restarts the replicas of one broker group in this process, and advances their clock. Thread-safe:
+ * operations are serialized, so no replica is queried while it is being killed. An invalid argument causes an
+ * {@link IllegalArgumentException}. An operation that is currently impossible causes an {@link IllegalStateException}.
  */
 public final class EmbeddedBrokerGroup implements AutoCloseable {
 
-    /** The limit for advancing the clock, because the timestamp in a message ID covers little more than a century. */
+    /**
+     * The maximum total time by which tests may advance the replicas' clock. It is limited because the timestamp in a
+     * message ID covers little more than a century.
+     */
     private static final Duration PASSED_MAX = Duration.ofDays(50 * 365);
 
-    /** A running replica. Once {@code killed} is set, its failures are ignored. */
+    /**
+     * A running replica. {@code killed} is set when the replica is killed on purpose, so that the errors that follow
+     * are not reported as failures.
+     */
     private record RunningReplica(Broker broker, AtomicBoolean killed) {}
 
     private final SortedMap<Integer, BrokerConfig> configs = new TreeMap<>();
@@ -135,7 +141,10 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
         replica.broker.kill();
     }
 
-    /** Kills the leader if the others can elect another one, and returns its id. Does not wait for that election. */
+    /**
+     * Kills the leader and returns its replica ID, without waiting for a new election. Throws instead if the remaining
+     * replicas would be too few to elect a leader.
+     */
     public synchronized int killLeader() {
         int leader = leader();
         if (!isMajority(running.size() - 1)) {
@@ -174,7 +183,10 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
                         .allMatch(status -> status.leader().isPresent() && status.appliedIndex() >= commitIndex));
     }
 
-    /** Waits until the group passes {@link ClusterReadiness}, unless it was removed from the cluster. */
+    /**
+     * Waits until clients can use the broker group, as {@link ClusterReadiness} defines it. For a group that was
+     * removed from the cluster, waits only for a leader.
+     */
     synchronized void awaitReady() {
         leader();
         ConditionPoller.untilNoProblem(() -> {
@@ -204,7 +216,8 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
         }
         leader();
         Duration whole = Duration.ofMillis(time.toMillis());
-        // Advance this clock first, or a listener could receive a due message and still read the earlier time.
+        // Advance the clock that the application reads before the brokers' clocks. Otherwise, a listener could receive
+        // a delayed message before its delivery time by the application's clock.
         passed = passed.plus(whole);
         running.values().forEach(each -> each.broker.pass(whole));
         Instant now = clock().instant();
@@ -227,7 +240,7 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
         }
     }
 
-    /** Throws if a replica has failed, because an awaited condition would then never hold. */
+    /** Throws if a replica has failed fatally, so that callers stop waiting for a condition that will never hold. */
     private void requireNoFailure() {
         broken.ifPresent(cause -> {
             throw new IllegalStateException("a replica has failed: " + cause, cause);

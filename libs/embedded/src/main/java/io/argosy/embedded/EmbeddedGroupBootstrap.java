@@ -19,7 +19,10 @@ final class EmbeddedGroupBootstrap {
 
     private static final Logger log = LoggerFactory.getLogger(EmbeddedGroupBootstrap.class);
 
-    /** The total timeout. On a busy machine, the first responses between replicas in one process are slow. */
+    /**
+     * The timeout for all attempts to bootstrap the broker group. It is long because, on a busy machine, newly started
+     * replicas are slow to respond to each other.
+     */
     private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofMinutes(2);
 
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(30);
@@ -27,7 +30,10 @@ final class EmbeddedGroupBootstrap {
 
     private EmbeddedGroupBootstrap() {}
 
-    /** Bootstraps the group if the directory is new, or completes a bootstrap that an earlier start left unfinished. */
+    /**
+     * Bootstraps the broker group if its replicas have no data yet, or completes a bootstrap that an earlier start left
+     * unfinished.
+     */
     static void create(List<RaftNode> replicas) {
         long without = replicas.stream()
                 .filter(replica -> replica.status().groupUuid().isEmpty())
@@ -47,7 +53,8 @@ final class EmbeddedGroupBootstrap {
     }
 
     /**
-     * Tries at least once, and retries until the timeout. Retries are harmless, and first responses may be slow.
+     * Bootstraps the broker group, with at least one attempt and retries until the timeout. An attempt may fail because
+     * newly started replicas respond slowly, and repeating it is harmless.
      *
      * @param bootstrap starts one attempt, like {@link RaftNode#bootstrap}
      */

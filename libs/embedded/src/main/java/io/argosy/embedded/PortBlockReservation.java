@@ -11,19 +11,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reserves a block of ports for one cluster, even while its servers are not running. Instances of this class in all
- * processes on the machine respect the reservation. It works by keeping one port of the block (the marker port) bound,
- * so it ends when the process exits.
+ * Reserves a block of ports for one cluster, even while that cluster's servers are not running. The reservation
+ * consists of keeping one otherwise unused port of the block bound (the marker port). It is respected by this class in
+ * every process on the machine, and ends at the latest when the process exits.
  */
 public final class PortBlockReservation implements AutoCloseable {
 
-    /** The start of the search range, which lies below the operating system's ephemeral ports. */
+    /**
+     * The lowest port that is tried when searching for a free block. The whole search range lies below the operating
+     * system's ephemeral ports.
+     */
     private static final int SEARCH_FROM = 18081;
 
     private static final int SEARCH_TO = 32000;
     private static final int BLOCK = 50;
 
-    /** The offset of the marker port, between the ports of the name server and those of the first replica. */
+    /**
+     * The offset, within a block of ports, of the port that is kept bound to mark the block as reserved. It lies
+     * between the name server's ports and the first replica's ports.
+     */
     private static final int MARKER_OFFSET = 9;
 
     private final DevPorts ports;
@@ -34,7 +40,8 @@ public final class PortBlockReservation implements AutoCloseable {
     }
 
     /**
-     * Claims free ports for the given number of broker groups. More than two groups take several adjacent blocks.
+     * Reserves free ports for the given number of broker groups. More than two groups need several adjacent blocks of
+     * ports.
      *
      * @throws ServerStartException if there is no free block
      */
@@ -42,8 +49,8 @@ public final class PortBlockReservation implements AutoCloseable {
         for (int base = SEARCH_FROM; base < SEARCH_TO; base += BLOCK) {
             PortBlockReservation claim =
                     new PortBlockReservation(DevPorts.from(base).withGroups(groups));
-            // Bind the marker ports first, to be sure that no other cluster owns the block. Probing another cluster's
-            // port could prevent its restarting replica from binding that port.
+            // Reserve the block before testing whether its ports are free. The test briefly binds each port, which in
+            // another cluster's block could keep a restarting replica from binding its port.
             if (claim.bindMarkers() && claim.ports.areFree()) {
                 return claim;
             }

@@ -23,7 +23,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** The first user of a new cluster, with all permissions, which the admin API needs. Access control stays disabled. */
+/**
+ * The first user of a new embedded cluster, who has all permissions. It exists because the admin API needs a user.
+ * Creating it does not enable access control.
+ */
 public record Superuser(String name, String secret) {
 
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
@@ -69,7 +72,11 @@ public record Superuser(String name, String secret) {
         return user;
     }
 
-    /** Sends the settings. A retry may be answered as outdated, which also means success, since nobody else writes. */
+    /**
+     * Sends the cluster settings that contain the new user, and returns whether they are stored. If the response says
+     * that a retry is outdated, that also counts as stored, because only an earlier attempt can have changed the
+     * settings.
+     */
     private static boolean isStored(ReplaceSettingsRequest request, ManagedChannel channel) {
         AdminStatus status = AdminGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(ConditionPoller.MAX.toMillis(), TimeUnit.MILLISECONDS)

@@ -21,7 +21,7 @@ import org.slf4j.spi.SLF4JServiceProvider;
  */
 public final class ServerLog implements SLF4JServiceProvider {
 
-    /** The system property that names the file. */
+    /** The system property that names the servers' log file. */
     private static final String FILE = "argosy.test.log";
 
     private final IMarkerFactory markers = new BasicMarkerFactory();
@@ -40,7 +40,10 @@ public final class ServerLog implements SLF4JServiceProvider {
         }
     }
 
-    /** Returns a file in Maven's or Gradle's build directory. Each process has its own, because tests may be forked. */
+    /**
+     * Returns the default log file, in Maven's or Gradle's build directory if one exists. The name contains the process
+     * ID, because tests may run in several forked JVMs.
+     */
     private static Path usualFile() {
         return Stream.of(Path.of("target"), Path.of("build"))
                 .filter(Files::isDirectory)

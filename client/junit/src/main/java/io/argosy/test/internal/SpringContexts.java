@@ -11,8 +11,9 @@ import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
 /**
- * Prevents Spring from reusing, for an {@link ArgosyTest} class, a context cached for a class without that annotation,
- * which has the application's own endpoints. Only Spring loads this class.
+ * Keeps Spring from giving an {@link ArgosyTest} class a cached application context of a test class without that
+ * annotation. Such a context would connect to the application's own endpoints instead of the test cluster. Only Spring
+ * loads this class.
  */
 public final class SpringContexts implements ContextCustomizerFactory {
 
@@ -22,7 +23,10 @@ public final class SpringContexts implements ContextCustomizerFactory {
         return TestContextAnnotationUtils.hasAnnotation(testClass, ArgosyTest.class) ? new ClusterCacheKey() : null;
     }
 
-    /** A marker that changes the context's cache key, which includes customizers but not system properties. */
+    /**
+     * A customizer that does nothing but change the key under which Spring caches the application context. That key
+     * includes customizers, but not system properties such as the test cluster's address.
+     */
     private record ClusterCacheKey() implements ContextCustomizer {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration merged) {}

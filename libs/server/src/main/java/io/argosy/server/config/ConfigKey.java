@@ -37,7 +37,7 @@ public record ConfigKey<T>(String name, ConfigValueType<T> type, Optional<T> def
                 + HUMP.matcher(name).replaceAll("$1_$2").replace('.', '_').toUpperCase(Locale.ROOT);
     }
 
-    /** The default as it would be written in a file; empty for a required key. */
+    /** Returns the default value as it would be written in a configuration file, or empty if the key is required. */
     public Optional<String> defaultText() {
         return defaultValue.map(type::write);
     }

@@ -77,8 +77,9 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
 
         /**
-         * Reads the environment. Unknown variables are ignored, because they may be meant for another process or a
-         * launcher, unless they look like a misspelled key of this process.
+         * Reads configuration values from the environment variables. An unknown variable is an error only if it looks
+         * like a misspelled key of this server. Other unknown variables are ignored, because they may be meant for
+         * another process or a launcher.
          */
         private void readEnvironment() {
             Map<String, String> namesByVariable =

@@ -157,7 +157,11 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
                 value -> value.map(type::write).orElse(""));
     }
 
-    /** @throws IllegalArgumentException if the text is invalid; the message does not list the allowed values */
+    /**
+     * Parses and validates the text of a configuration value.
+     *
+     * @throws IllegalArgumentException if the text is invalid; the message does not list the allowed values
+     */
     public T read(String text) {
         return reader.apply(text);
     }
@@ -265,7 +269,9 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Sorts the units by ascending size, so that the last matching unit is the largest. */
+    /**
+     * Sorts the units by ascending size, so that formatting a value can pick the largest unit that divides it evenly.
+     */
     private static Map<String, Long> units(Map<String, Long> units) {
         Map<String, Long> sorted = new LinkedHashMap<>();
         units.entrySet().stream()

@@ -16,8 +16,9 @@ final class InjectedEnvVarDetector {
     private InjectedEnvVarDetector() {}
 
     /**
-     * Returns whether a variable is for service discovery. A {@code _PORT} variable can have the name of a real key, so
-     * it is recognized by its URL value.
+     * Returns whether Kubernetes or Docker injected the environment variable for service discovery. An injected
+     * variable that ends in {@code _PORT} can have the same name as an Argosy setting, so it is recognized by its
+     * value, which is a URL.
      */
     static boolean matches(String name, String value) {
         return NAME.matcher(name).matches()

@@ -15,7 +15,11 @@ public final class ResolvedConfig {
         this.settings = settings;
     }
 
-    /** @throws IllegalArgumentException if the key was not among those the configuration was loaded with */
+    /**
+     * Returns the value of a configuration key.
+     *
+     * @throws IllegalArgumentException if the key was not declared when this configuration was loaded
+     */
     @SuppressWarnings("unchecked")
     public <T> T get(ConfigKey<T> key) {
         return (T) setting(key).value();
@@ -66,8 +70,8 @@ public final class ResolvedConfig {
     }
 
     /**
-     * Builds a component's settings from this configuration. If the builder rejects the values, the error is attributed
-     * to {@code toBlame}.
+     * Builds a component's settings from this configuration. If the builder rejects the values, the error message names
+     * the key {@code toBlame} and where it was set.
      *
      * @throws ConfigException if the builder throws an IllegalArgumentException
      */

@@ -14,18 +14,24 @@ import java.util.regex.Pattern;
 import java.util.zip.Deflater;
 
 /**
- * Checks a usable cluster secret file for weaknesses, such as open permissions or a guessable secret.
+ * Checks the file with the cluster secret for weaknesses that do not prevent its use, such as being world-readable or
+ * containing a guessable secret.
  *
  * @param environment the process environment
  */
 public record SecretFileChecker(Path file, Map<String, String> environment) {
 
-    /** The marker files that container engines create. */
+    /**
+     * The files that Docker and Podman create inside a container, whose presence shows that this process runs in one.
+     */
     private static final List<Path> CONTAINER_MARKS = List.of(Path.of("/.dockerenv"), Path.of("/run/.containerenv"));
 
     private static final String IN_KUBERNETES = "KUBERNETES_SERVICE_HOST";
 
-    /** The minimum size of a secret after compression, which removes repetition. */
+    /**
+     * The minimum size of the cluster secret after Deflate compression. A secret that compresses to fewer bytes is
+     * repetitive, and causes a warning that it is easy to guess.
+     */
     private static final int BYTES_MIN = 16;
 
     /** Matches a UTF-8 byte order mark, or a UTF-16 byte order mark followed by ASCII text. */
@@ -68,7 +74,10 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
         return view != null && view.readAttributes().permissions().contains(what);
     }
 
-    /** Returns a warning if the secret is easy to guess, or is ambiguous because it starts with a byte order mark. */
+    /**
+     * Returns a warning if the cluster secret is easy to guess, or if its file starts with a byte order mark, which
+     * older versions treat as part of the secret.
+     */
     public Optional<String> warning() {
         byte[] secret;
         try {

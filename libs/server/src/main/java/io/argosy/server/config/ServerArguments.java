@@ -17,7 +17,11 @@ public record ServerArguments(
         flags = List.copyOf(flags);
     }
 
-    /** @throws ConfigException listing every invalid argument */
+    /**
+     * Parses the command-line arguments of a server.
+     *
+     * @throws ConfigException listing every invalid argument
+     */
     public static ServerArguments parse(List<String> args) {
         List<String> flags = new ArrayList<>();
         List<String> problems = new ArrayList<>();
@@ -50,7 +54,11 @@ public record ServerArguments(
                 configFile, flags, args.contains("--check"), args.contains("--help"), args.contains("--version"));
     }
 
-    /** @throws ConfigException if the file is not valid YAML or any value is invalid */
+    /**
+     * Resolves the given keys from the configuration file, the environment and the command-line flags.
+     *
+     * @throws ConfigException if the file is not valid YAML or any value is invalid
+     */
     public ResolvedConfig load(List<ConfigKey<?>> keys, Map<String, String> environment) {
         return new ConfigSources(configFile.map(YamlFile::read), environment, flags).load(keys);
     }

@@ -70,14 +70,14 @@ public final class ServerConfigKeys {
 
     private ServerConfigKeys() {}
 
-    /** Returns the TLS settings that the keys of this class describe. */
+    /** Builds the server's TLS settings from the {@code client.tls*} and {@code peer.tls*} configuration keys. */
     public static ServerTlsConfig encryption(ResolvedConfig config) {
         Optional<Path> authority = config.get(PEER_TLS_AUTHORITY);
         return new ServerTlsConfig(
                 PemFiles.of(config.get(CLIENT_TLS_CERTIFICATE), config.get(CLIENT_TLS_KEY)),
                 config.get(CLIENT_TLS_USERS),
                 config.get(CLIENT_TLS),
-                // peer.tls applies only if a CA is configured.
+                // The peer.tls setting applies only if a CA is configured for connections between servers.
                 authority.isEmpty() ? TlsUse.REQUIRED : config.get(PEER_TLS),
                 PemFiles.of(config.get(PEER_TLS_CERTIFICATE), config.get(PEER_TLS_KEY))
                         .flatMap(own -> authority.map(ca -> new PeerFiles(own, ca))));
@@ -87,7 +87,10 @@ public final class ServerConfigKeys {
         return ConfigKey.of(name, ConfigValueType.optional(ConfigValueType.path()), Optional.empty(), description);
     }
 
-    /** Returns an error for each incomplete set of TLS keys and each port conflict. */
+    /**
+     * Returns an error for each group of TLS settings that is only partly set, such as a certificate without its
+     * private key, and for each pair of listeners on the same port.
+     */
     public static List<String> conflicts(ResolvedConfig config, List<ListenAddressKeys> listeners) {
         List<String> conflicts = new ArrayList<>();
         if (isPartlySet(config, List.of(CLIENT_TLS_CERTIFICATE, CLIENT_TLS_KEY))) {

@@ -41,7 +41,11 @@ public final class YamlFile {
         this.root = root;
     }
 
-    /** @throws ConfigException if the file can't be read or is not YAML */
+    /**
+     * Reads and parses a YAML file.
+     *
+     * @throws ConfigException if the file can't be read or is not YAML
+     */
     public static YamlFile read(Path file) {
         try {
             return parse(file.toString(), Files.readString(file));
@@ -55,6 +59,8 @@ public final class YamlFile {
     }
 
     /**
+     * Parses YAML text.
+     *
      * @param label the file name to use in error messages
      * @throws ConfigException if the text is not valid YAML
      */
@@ -113,7 +119,7 @@ public final class YamlFile {
     }
 
     /**
-     * Flattens the tree into dotted key names and text values.
+     * Flattens the YAML tree into dotted key names and text values, and passes each pair to {@code values}.
      *
      * @param keys the known key names; the whole subtree under a known key is its value
      * @return the structural errors, one line each

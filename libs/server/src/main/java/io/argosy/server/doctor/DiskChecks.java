@@ -62,10 +62,17 @@ public final class DiskChecks {
         }
     }
 
-    /** @param device the device number as {@code major:minor} */
+    /**
+     * A mounted file system, as listed in {@code /proc/self/mountinfo}.
+     *
+     * @param device the device number as {@code major:minor}
+     */
     private record Mount(String device, String point, String type, String options) {}
 
-    /** Returns the mount that contains the directory. If several share a mount point, the last one wins. */
+    /**
+     * Returns the mounted file system that contains the data directory. If several are mounted at the same mount point,
+     * returns the last one listed.
+     */
     private Optional<Mount> mount() {
         return machine.text("proc/self/mountinfo").stream()
                 .flatMap(String::lines)
@@ -98,7 +105,7 @@ public final class DiskChecks {
     public SystemCheckResult scheduler() {
         String check = "disk scheduler";
         String wanted = "none or mq-deadline";
-        // A partition uses the scheduler of its parent disk.
+        // A disk partition has no I/O scheduler of its own, so also look at its parent disk.
         for (String queue : List.of("/queue/scheduler", "/../queue/scheduler")) {
             Optional<String> file = mount().map(mount -> "sys/dev/block/" + mount.device + queue);
             Optional<String> chosen = file.flatMap(name -> machine.find(name, "(?:\\[|^(?=none$))([\\w-]+)"));

@@ -25,14 +25,15 @@ public record LinuxSystemInfo(Path root, String process) {
 
     private static final String SELF = "self";
 
-    /** Returns a view that uses the limits of the current process. */
+    /** Returns an instance that reports the resource limits of the current process. */
     public static LinuxSystemInfo at(Path root) {
         return new LinuxSystemInfo(root, SELF);
     }
 
     /**
-     * Returns a view of the running server that uses the given configuration file, or this view if there is none. A
-     * service has different limits than a shell.
+     * Finds the running server that uses the given configuration file, and returns an instance that reports on that
+     * process. Returns this instance if no such server runs. The process matters because a system service has different
+     * resource limits than a shell.
      *
      * @param starts command-line fragments, one of which identifies a server process
      */

@@ -6,8 +6,8 @@ package io.argosy.server.doctor;
  * @param check the name of the check, which scripts rely on
  * @param found the actual value
  * @param wanted the recommended value
- * @param why the reason that the difference matters, or empty if the check passed
- * @param fix the command or action that fixes it, or empty if the check passed
+ * @param why the harm that the actual value causes, or empty if the check passed
+ * @param fix the command or action that corrects the value, or empty if the check passed
  */
 public record SystemCheckResult(String check, Verdict verdict, String found, String wanted, String why, String fix) {
 
@@ -15,7 +15,7 @@ public record SystemCheckResult(String check, Verdict verdict, String found, Str
     public enum Verdict {
         /** The server would fail, lose messages or be unreachable. */
         PROBLEM,
-        /** The server works, but a change would improve it. */
+        /** The server would work, but changing the checked setting would improve it. */
         ADVICE,
         /** The operating system does not report the value. */
         UNKNOWN,
@@ -30,12 +30,18 @@ public record SystemCheckResult(String check, Verdict verdict, String found, Str
         return new SystemCheckResult(check, Verdict.UNKNOWN, because, wanted, "", "");
     }
 
-    /** Raises this result to a problem if the condition holds. An existing problem is kept. */
+    /**
+     * Returns a result with the verdict PROBLEM and the given reason and fix if {@code so} is true. Returns this result
+     * if {@code so} is false or the verdict is already PROBLEM.
+     */
     public SystemCheckResult problemIf(boolean so, String reason, String step) {
         return worseIf(so, Verdict.PROBLEM, reason, step);
     }
 
-    /** Raises this result to advice if the condition holds. Existing advice or a problem is kept. */
+    /**
+     * Returns a result with the verdict ADVICE and the given reason and fix if {@code so} is true. Returns this result
+     * if {@code so} is false or the verdict is already ADVICE or PROBLEM.
+     */
     public SystemCheckResult adviceIf(boolean so, String reason, String step) {
         return worseIf(so, Verdict.ADVICE, reason, step);
     }
@@ -55,7 +61,7 @@ public record SystemCheckResult(String check, Verdict verdict, String found, Str
         return !fix.isEmpty();
     }
 
-    /** Formats a result that has a fix as a single line. */
+    /** Formats a failed check as one line, with the actual value, the recommended value, the reason and the fix. */
     public String line() {
         return check + ": " + found + ", and should be " + wanted + ": " + why + ". Change it: " + fix;
     }

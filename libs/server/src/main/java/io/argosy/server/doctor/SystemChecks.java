@@ -37,7 +37,11 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 sendBuffer());
     }
 
-    /** @param judge computes the result from the setting's last number and a passing result */
+    /**
+     * Checks a numeric kernel setting (sysctl). If the setting consists of several numbers, the last one is checked.
+     *
+     * @param judge receives the number and a passing result, and returns that result or a worse one
+     */
     private SystemCheckResult sysctl(
             String name, String wanted, BiFunction<Long, SystemCheckResult, SystemCheckResult> judge) {
         return machine.number("proc/sys/" + name.replace('.', '/'), "(\\d+)$")
@@ -174,7 +178,8 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
         if (keeper.isPresent()) {
             return SystemCheckResult.fine(check, "kept by " + keeper.get().replace("timesyn", "timesyncd"), wanted);
         }
-        // A missing daemon proves nothing in a container, or on a system that hides other users' processes.
+        // Report a missing time synchronization daemon only on a systemd host whose processes are all visible. A
+        // container, or a system that hides other users' processes, may just hide the daemon.
         return machine.has("run/systemd/system") && machine.has("proc/1/comm")
                 ? SystemCheckResult.fine(check, "kept by no service", wanted)
                         .adviceIf(true, "replicas distrust a clock that is 5 s off", "sudo timedatectl set-ntp true")

@@ -33,9 +33,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Forwards client requests to another broker group and relays the responses. Most clients connect to the brokers listed
- * in the route. However, Rust push consumers receive and acknowledge at their bootstrap address, and Java clients send
- * a recall to any broker that has the topic.
+ * Forwards client requests to another broker group and returns the responses to the client. This is needed because not
+ * all clients send each request to the broker that the topic's route names. RocketMQ's Rust push consumers receive and
+ * acknowledge at their bootstrap address. Its Java clients send the recall (cancellation) of a delayed message to any
+ * broker that has the topic.
  *
  * <p>If a replica does not respond, the next one is tried. This can duplicate a request, which is safe because brokers
  * deduplicate sends, receives and acknowledgements.
@@ -43,16 +44,16 @@ import java.util.function.LongSupplier;
 public final class BrokerGroupForwarder implements AutoCloseable {
 
     /**
-     * The maximum number of forwarded calls in flight, each of which may hold one message. Route lookups have a
-     * separate limit of the same size.
+     * The maximum number of forwarded calls in flight, each of which may keep one message in memory. Forwarded topic
+     * route lookups have a separate limit of the same size.
      */
     private static final int IN_FLIGHT_MAX = 2000;
 
     private static final int ANSWER_BYTES_MAX = 8 << 20;
 
     /**
-     * If this server can also answer a call itself, each replica that is tried gets only the call's remaining time
-     * divided by this number.
+     * The divisor for the timeout of one forwarding attempt: a replica gets a third of the call's remaining time. It
+     * applies only to calls that this server can answer itself if no replica responds.
      */
     private static final int TRY_PARTS = 3;
 
@@ -63,14 +64,18 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     private final Map<ClientRpcMethod, MethodDescriptor<ByteString, ByteString>> methods = new HashMap<>();
     private final Map<InetSocketAddress, ManagedChannel> channels = new ConcurrentHashMap<>();
     /**
-     * Counts the forwarded calls in flight, one unit per call. Route lookups have their own counter, so that long polls
-     * cannot block the lookups that every client needs.
+     * Limits the forwarded calls in flight; each call counts as one byte of this {@code ByteBudget}. Topic route
+     * lookups, which every client needs, have a separate limit so that long polls cannot block them.
      */
     private final ByteBudget slots = new ByteBudget(IN_FLIGHT_MAX, 0);
 
     private final ByteBudget routeSlots = new ByteBudget(IN_FLIGHT_MAX, 0);
 
-    /** @param tls the TLS identity with which this server connects to other servers */
+    /**
+     * Creates a forwarder.
+     *
+     * @param tls the TLS identity with which this server connects to other servers
+     */
     public BrokerGroupForwarder(ClientPortTls tls, LongSupplier nanoClock) {
         this.tls = tls;
         this.nanoClock = nanoClock;
@@ -93,8 +98,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     }
 
     /**
-     * Forwards a call that this server could also respond to, though less accurately. Each replica gets only part of
-     * the remaining time.
+     * Forwards a call to a broker group, with a fallback for calls that this server can also answer, though less
+     * accurately. Each replica that is tried gets only a third of the time left until the call's deadline.
      *
      * @param otherwise handles the call locally if no replica responds or too many calls are in flight; runs on any
      *     thread
@@ -104,7 +109,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     }
 
     /**
-     * Forwards a call that this server could also execute, but that must not run twice just because a replica is slow.
+     * Forwards a call to a broker group, and waits for a slow replica until the call's deadline, so that the call does
+     * not run twice. Falls back to running the call on this server only if it cannot be forwarded.
      *
      * @param otherwise handles the call locally if no replica is reachable or too many calls are in flight; runs on any
      *     thread
@@ -128,7 +134,10 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 .shareOf(route ? routeSlots : slots, call.identity().user());
     }
 
-    /** Rejects a call after a one-second delay, because Rust clients retry after only a millisecond. */
+    /**
+     * Rejects a call after a one-second delay. The delay slows down RocketMQ's Rust clients, which retry a rejected
+     * call after only a millisecond.
+     */
     public static void reject(IncomingCall call, Code code, String reason) {
         AFTER_A_PAUSE.execute(() -> call.reject(code, reason));
     }
@@ -161,7 +170,10 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         private final Iterator<Replica> replicas;
         private final Optional<Runnable> otherwise;
 
-        /** Whether each replica gets only part of the remaining time. */
+        /**
+         * Whether each replica that is tried gets only a fraction of the time left until the call's deadline, so that
+         * time remains for the next replica.
+         */
         private final boolean splitsDeadline;
 
         ForwardedCall(
@@ -172,7 +184,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
             this.otherwise = otherwise;
         }
 
-        /** Tries the next replica. */
+        /** Forwards the call to the broker group's next replica that has not been tried. */
         void next() {
             long leftNanos = call.deadlineNanos() - nanoClock.getAsLong();
             ClientCall<ByteString, ByteString> onward = channel(replicas.next())
@@ -211,8 +223,9 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     }
 
     /**
-     * Relays the responses of a forwarded call. It requests the next response only after the client has read the
-     * previous one and memory for a maximum-size message is reserved, since the size is unknown in advance.
+     * Passes the responses of a forwarded call from the broker to the client, one at a time. It requests the next
+     * response only after the client has read the previous one. It first reserves memory for a response of the maximum
+     * size, because the real size is unknown in advance.
      */
     private static final class ResponseRelay extends ClientCall.Listener<ByteString> {
 

@@ -21,19 +21,20 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Determines which broker group must handle a request. Each queue, handle and transaction belongs to one broker group,
- * even if its topic spans several.
+ * Determines which broker group must handle a request. A topic can span several broker groups, but each queue,
+ * delivered or delayed message, and transaction belongs to exactly one.
  *
  * @param topic the request's topic, or empty if it has none
- * @param named matches the name of the broker group that the request refers to; matches nothing if it refers to none
+ * @param named tests whether a broker group name is the one that the request refers to; always false if the request
+ *     refers to no particular group
  */
 public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
 
     private static final RequestOwnerGroupResolver UNKNOWN = new RequestOwnerGroupResolver("", group -> false);
 
     /**
-     * Returns the destination of a request. An unparsable request has no specific destination, and the broker that gets
-     * it reports the error.
+     * Extracts the topic and the target broker group from a call's request. An unparsable request may go to any broker
+     * group, which then reports the error.
      */
     public static RequestOwnerGroupResolver of(IncomingCall call) {
         RequestOwnerGroupResolver of = of(call.method(), call.request());
@@ -51,7 +52,10 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
         }
     }
 
-    /** Finds the queue, handle and topic by field name, which is the same in all request types. */
+    /**
+     * Extracts the topic and the target broker group from a parsed request. The queue, receipt handle and similar
+     * fields are looked up by protobuf field name, because all request types use the same names.
+     */
     private static RequestOwnerGroupResolver of(Message request) {
         if (request instanceof AckMessageRequest ack) {
             return ack.getEntriesCount() == 0
@@ -88,8 +92,8 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
     }
 
     /**
-     * Matches by the queue's broker name, which clients copy from the route. It names a broker group or one of its
-     * replicas.
+     * Returns a resolver that selects the broker group that owns the queue. It uses the queue's broker name, which
+     * clients copy from the topic's route, and which names either a broker group or one of its replicas.
      */
     private static RequestOwnerGroupResolver queue(MessageQueue queue) {
         String broker = queue.getBroker().getName();
@@ -114,8 +118,9 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
     }
 
     /**
-     * Selects a broker group: the one that the request refers to, otherwise one that has or would create the topic,
-     * otherwise any. Returns empty if there are no broker groups.
+     * Selects the broker group for the request. The order of preference is: the group that the request refers to, a
+     * group that hosts the topic, the group that would create the topic, and any group. Returns empty if there are no
+     * broker groups.
      */
     public Optional<BrokerGroup> in(RouteSource routes) {
         List<BrokerGroup> groups = routes.groups();

@@ -8,8 +8,8 @@ import io.grpc.ServerInterceptor;
 import java.time.InstantSource;
 
 /**
- * Adds the arrival time to the headers of each call, replacing any value that the client sent. Request signatures are
- * validated against this time, however long the stream stays open.
+ * Adds the arrival time to the headers of each call, replacing any value that the client sent. The timestamp of the
+ * request's signature is compared with this time, so that a signature stays valid for as long as its stream is open.
  */
 public final class ArrivalTimeInterceptor implements ServerInterceptor {
 

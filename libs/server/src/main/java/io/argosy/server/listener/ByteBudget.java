@@ -11,29 +11,41 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A limit on the bytes that are in memory at one time. An instance is either the whole limit (the pool), which all
- * connections use, or one caller's view of that pool (a share).
+ * A limit on the bytes that are in memory at one time. An instance represents either the overall limit that all
+ * connections share (the pool), or the usage of one user or connection within that limit (a share).
  *
  * <p>Two rules keep callers from starving each other. First, large reservations must leave a quarter of the limit free
- * for small ones. Second, a caller may hold no more than remains free. So one caller gets at most half of the limit,
- * two callers get a third each, and something is always left for the next caller. Small reservations may exceed a
- * caller's limit by a little, so that its large sends do not block its own acknowledgements.
+ * for small ones. Second, a caller may not reserve more in total than then remains free. So one caller gets at most
+ * half of the limit, two callers get a third each, and something is always left for the next caller. Small reservations
+ * may exceed a caller's limit by a little, so that its large sends do not block its own acknowledgements.
  *
  * <p>Thread-safe. A lock is taken only while reservations are waiting.
  */
 public final class ByteBudget {
 
-    /** The largest reservation that counts as small. */
+    /**
+     * The size up to which a memory reservation may use the last quarter of the limit, which larger reservations must
+     * leave free.
+     */
     public static final int SMALL_BYTES_MAX = 64 << 10;
 
     private final Pool pool;
     private final boolean isShare;
-    /** The bytes currently reserved through this instance, which normally represents one caller. */
+    /**
+     * The bytes currently reserved by the user or connection that this instance represents. Stays 0 in the instance
+     * that represents the overall limit.
+     */
     private final AtomicLong held = new AtomicLong();
-    /** The number of this caller's reservations that wait for free space; guarded by {@code pool.waiting}. */
+    /**
+     * The number of memory reservations made through this instance that are waiting for free space. Guarded by
+     * {@code pool.waiting}.
+     */
     private int waitingHere;
 
-    /** The limit and the total usage, which the budgets of all callers have in common. */
+    /**
+     * The overall memory limit and its total usage, shared by the {@code ByteBudget} instances of all users and
+     * connections.
+     */
     private static final class Pool {
         final long max;
         final int waitingMax;
@@ -50,7 +62,11 @@ public final class ByteBudget {
         }
     }
 
-    /** @param waitingMax how many reservations can wait for free space */
+    /**
+     * Creates a memory limit of {@code max} bytes.
+     *
+     * @param waitingMax how many reservations can wait for free space
+     */
     public ByteBudget(long max, int waitingMax) {
         this(new Pool(max, waitingMax), false);
     }
@@ -61,16 +77,16 @@ public final class ByteBudget {
     }
 
     /**
-     * Creates a budget for one caller, such as a connection, that draws on the same overall limit. Bytes must be
-     * released to the budget that reserved them.
+     * Creates an instance that tracks the memory of one caller, such as a connection, within the same overall limit.
+     * Bytes must be released through the instance that reserved them.
      */
     public ByteBudget newShare() {
         return new ByteBudget(pool, true);
     }
 
     /**
-     * Returns a user's own budget, which draws on the same overall limit. The user must be authenticated, because these
-     * budgets are never removed.
+     * Returns the instance that tracks a user's memory within the same overall limit. The user must be authenticated,
+     * because these instances are never removed and made-up names would leak memory.
      *
      * @param user the user name, or empty to get this object itself
      */
@@ -83,8 +99,9 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves all of the bytes or none. So that a very large request can still proceed, it may exceed the overall
-     * limit if nothing is reserved at all, and the caller's limit if the caller has nothing reserved.
+     * Tries to reserve the given number of bytes, without waiting. Two exceptions let a very large request proceed: the
+     * overall limit is ignored if nobody has reserved anything, and the per-caller limit is ignored if this caller has
+     * reserved nothing.
      *
      * @return whether the bytes were reserved; if so, the caller must release them once with {@link #release}
      */
@@ -109,10 +126,10 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves memory for data that a client can send without waiting for flow control. Such data may exceed the normal
-     * limits by a quarter. A well-behaved client never needs that margin.
+     * Reserves memory for data that a client can send without waiting for HTTP/2 flow control. Such data may exceed the
+     * normal memory limits by a quarter. A well-behaved client never needs that margin.
      *
-     * @return false if even that limit is exceeded and the call must be aborted
+     * @return false if the data does not fit even with the margin, in which case the call must be aborted
      */
     boolean takeUnsolicited(long bytes) {
         long tolerated = pool.max + pool.max / 4;
@@ -123,7 +140,7 @@ public final class ByteBudget {
         return true;
     }
 
-    /** Reserves bytes regardless of the limit, because they are already in memory. */
+    /** Reserves bytes even if that exceeds the limit. Use this for data that is already in memory. */
     public void forceTake(long bytes) {
         pool.taken.addAndGet(bytes);
         addHeld(bytes);
@@ -142,41 +159,42 @@ public final class ByteBudget {
         }
     }
 
-    /** Returns whether not even one more byte fits. */
+    /** Returns whether the overall memory limit or this caller's own limit is reached. */
     public boolean isFull() {
         long taken = pool.taken.get();
         return taken >= pool.max || exceedsShare(1, taken);
     }
 
     /**
-     * Returns whether this caller has reached its own limit. Always false for a caller that has reserved nothing, even
-     * if the overall limit is reached.
+     * Returns whether the user or connection that this instance represents has reached its per-caller memory limit.
+     * Always false if that caller has reserved nothing, even if the overall limit is reached.
      */
     public boolean isShareUsedUp() {
         return exceedsShare(1, pool.taken.get());
     }
 
     /**
-     * Returns the free space divided by {@code parts}, but at least {@link #SMALL_BYTES_MAX}. The result never exceeds
-     * {@code wanted}.
+     * Returns how many of the {@code wanted} bytes one operation should use now: at most the unreserved memory divided
+     * by {@code parts}. Up to {@link #SMALL_BYTES_MAX} bytes are always allowed. Reserves nothing.
      */
     public long share(long wanted, int parts) {
         return Math.max(Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.max - pool.taken.get()) / parts));
     }
 
-    /** Returns the bytes that all callers have taken. */
+    /** Returns the number of bytes that all users and connections together have reserved. */
     public long taken() {
         return pool.taken.get();
     }
 
-    /** Returns the limit for all callers together. */
+    /** Returns the maximum number of bytes that all users and connections together may reserve. */
     public long max() {
         return pool.max;
     }
 
     /**
-     * Reserves the bytes as soon as they fit. Waiting reservations are granted in arrival order, skipping those that do
-     * not fit yet. Places in the wait queue are limited per caller by the same rule as bytes.
+     * Reserves the bytes as soon as enough memory is free. Waiting reservations are granted in arrival order, skipping
+     * those that do not fit yet. A caller cannot add a reservation if it already has as many waiting as the wait queue
+     * has free places.
      *
      * @param admitted runs once the bytes are reserved, possibly before this method returns, on the thread that freed
      *     the space; must not block
@@ -230,7 +248,8 @@ public final class ByteBudget {
         }
 
         /**
-         * Cancels this reservation. Returns false if it was already admitted, in which case its action runs or has run.
+         * Cancels this waiting memory reservation. Returns false if the memory was already granted, in which case the
+         * reservation's callback runs or has run.
          */
         public boolean cancel() {
             synchronized (pool.waiting) {

@@ -7,9 +7,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Adds the user from the client's TLS certificate to the headers of each call. The user and forwarding headers are
- * trusted only from another server of the cluster, and are removed from other callers' requests. The header that marks
- * a client as remote is accepted from anyone.
+ * Adds the user named in the client's TLS certificate to the headers of each call. A server of the cluster that
+ * forwards a call sets this header itself, along with one that marks the call as forwarded. Both are removed if anyone
+ * else sends them. The header that says that the client is on another machine is accepted from anyone.
  */
 final class CertificateUserInterceptor implements ServerInterceptor {
 
@@ -25,7 +25,8 @@ final class CertificateUserInterceptor implements ServerInterceptor {
                 headers.put(ClientHeaders.CERTIFIED_MILLIS, connection.userSinceMillis());
             }
         }
-        // Older servers forward calls without saying whether the client is remote, so assume that it is.
+        // Older servers forward calls without saying whether the original client is on another machine, so assume that
+        // it is.
         if (connection.isRemoteHost()
                 || (headers.containsKey(ClientHeaders.FORWARDED) && !headers.containsKey(ClientHeaders.REMOTE))) {
             headers.put(ClientHeaders.REMOTE, Boolean.toString(true));

@@ -21,13 +21,13 @@ public final class ClientConnection {
     static final Attributes.Key<ClientConnection> KEY = Attributes.Key.create("argosy-client-connection");
 
     /**
-     * The maximum lifetime of an unauthenticated stream. It is long enough for any handler to send the reason for the
-     * rejection.
+     * The time after which the stream of an unauthenticated caller is aborted. It is long enough for any request
+     * handler to first tell the caller why it is rejected.
      */
     private static final Duration UNAUTHENTICATED_STREAM_MAX = Duration.ofSeconds(40);
 
     private final ClientLimits limits;
-    /** For each server-wide memory budget, the part of it that tracks this connection's usage. */
+    /** Maps each server-wide memory limit to the object that tracks this connection's usage of that limit. */
     private final Map<ByteBudget, ByteBudget> shares = new ConcurrentHashMap<>();
 
     private final UnreadResponseCounter unread;
@@ -47,8 +47,8 @@ public final class ClientConnection {
     /**
      * Creates the state of a new connection.
      *
-     * @param gate the connection's HTTP/2 flow controller; null for a connection without HTTP/2, which accounts for the
-     *     memory of its requests before they become calls
+     * @param gate the connection's HTTP/2 flow controller; null for a connection that does not use HTTP/2, whose
+     *     protocol handler reserves the memory for its requests itself
      * @param enableLargeFrames raises the maximum HTTP/2 frame size of the connection
      */
     ClientConnection(ClientLimits limits, @Nullable RequestFlowController gate, Runnable enableLargeFrames) {
@@ -94,7 +94,10 @@ public final class ClientConnection {
                 && (from.getAddress().isLoopbackAddress() || from.getAddress().equals(to.getAddress())));
     }
 
-    /** Returns gRPC call attributes for calls that do not arrive over HTTP/2. */
+    /**
+     * Returns gRPC call attributes with this connection and the client's address, so that a request that did not arrive
+     * over HTTP/2 can be handled as a gRPC call.
+     */
     public Attributes attributes(SocketAddress client) {
         return Attributes.newBuilder()
                 .set(KEY, this)
@@ -118,8 +121,8 @@ public final class ClientConnection {
     }
 
     /**
-     * Returns whether the peer may be another server of the cluster. If this port requests no client certificates, it
-     * cannot identify servers, so the result is true for every TLS peer.
+     * Returns whether the peer may be another server of the cluster. Servers are identified by their client
+     * certificates, so if this port does not request certificates, the result is true for every TLS peer.
      */
     boolean isMaybeServer() {
         return maybeServer;
@@ -130,7 +133,7 @@ public final class ClientConnection {
         return encrypted;
     }
 
-    /** Returns whether a call arrived over TLS, on any port and in either protocol. */
+    /** Returns whether a call arrived over TLS, on any port and over either gRPC or RocketMQ's remoting protocol. */
     public static boolean isEncrypted(ServerCall<?, ?> call) {
         ClientConnection connection = call.getAttributes().get(KEY);
         return call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null
@@ -152,8 +155,8 @@ public final class ClientConnection {
     }
 
     /**
-     * Registers a unary request, so that a large one is read only after memory is reserved. Call this only while the
-     * call is starting.
+     * Registers a listener that learns the size of a unary call's request before the request is read, so that memory
+     * can be reserved for a large one first. Call this only while the call is starting.
      *
      * @return the call's stream ID, for {@link #reset}
      */
@@ -179,8 +182,8 @@ public final class ClientConnection {
     }
 
     /**
-     * Returns the part of a server-wide memory budget that the user may use, or that this connection may use if the
-     * user is empty.
+     * Returns the object through which the user named {@code caller} reserves memory within a server-wide memory limit.
+     * If the name is empty, usage is tracked for this connection instead.
      */
     public ByteBudget shareOf(ByteBudget budget, String caller) {
         return caller.isEmpty() ? shares.computeIfAbsent(budget, ByteBudget::newShare) : budget.of(caller);
@@ -198,8 +201,9 @@ public final class ClientConnection {
     }
 
     /**
-     * Requires each message of the stream to arrive quickly: the stream may stay open, but is {@link #putOnProbation
-     * aborted} if a message stays incomplete for too long. Call this only while the stream is starting.
+     * Sets a time limit for receiving each message of the current gRPC stream. The stream may stay open between
+     * messages, but is {@link #putOnProbation aborted} if a message stays partly received for too long. Call this only
+     * while the stream is starting.
      */
     public void expectPromptMessages() {
         allowDecompression("");
@@ -209,8 +213,9 @@ public final class ClientConnection {
     }
 
     /**
-     * Restricts an unauthenticated stream: no message may exceed one flow-control window, and the stream is
-     * {@link #putOnProbation aborted} after a time limit. Call this only while the stream is starting.
+     * Restricts the current gRPC stream, whose caller is unauthenticated: no message may be larger than the initial
+     * HTTP/2 flow-control window, and the stream is {@link #putOnProbation aborted} after a time limit. Call this only
+     * while the stream is starting.
      */
     public void keepSmall() {
         if (gate != null) {
@@ -219,11 +224,11 @@ public final class ClientConnection {
     }
 
     /**
-     * Limits the lifetime of a call whose memory is not charged to any caller (puts it "on probation"). The call is
-     * aborted after the given time, or earlier if there are too many such calls.
+     * Sets a time limit on a call whose memory does not count against any user's or connection's limit. The call is
+     * aborted after the given time, or earlier if the server has too many such calls.
      *
      * @param stream the stream ID that {@link #expect} returned
-     * @return the action that lifts the limit; both it and this method must run on the connection's thread
+     * @return the action that removes the time limit; both it and this method must run on the connection's thread
      */
     public Runnable putOnProbation(int stream, Duration time) {
         return gate == null ? () -> {} : gate.putOnProbation(stream, time);
@@ -254,9 +259,9 @@ public final class ClientConnection {
     }
 
     /**
-     * Raises the connection's maximum HTTP/2 frame size ({@link Http2FrameSizeUpgrade}) when an authenticated caller
-     * has a large message. Does nothing if the caller's memory limit for large frames is reached. Runs on the
-     * connection's thread.
+     * Raises the connection's maximum HTTP/2 frame size ({@link Http2FrameSizeUpgrade}) if an authenticated caller's
+     * message is larger than the initial flow-control window. Larger frames need more buffer memory, so nothing happens
+     * if the caller has used up its memory limit for that. Runs on the connection's thread.
      */
     public void enableLargeFramesFor(String caller, int sizeBytes) {
         if (hasLargeFrames || sizeBytes <= RequestFlowController.WINDOW_BYTES) {

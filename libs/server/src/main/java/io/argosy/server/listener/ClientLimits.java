@@ -10,16 +10,23 @@ import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 public final class ClientLimits {
 
     /**
-     * The divisor that gives the size of each memory budget from the heap size, or from the direct memory limit if that
-     * is smaller. Real usage is a multiple of a budget: a request or response is in memory twice while it is processed,
-     * and other replicas forward the same amount again.
+     * The memory limits for requests and for responses are each the heap size divided by this number, or the direct
+     * memory limit divided by it if that is smaller. The fraction is small because real usage is several times the
+     * limit: a request or response is in memory twice while it is processed, and other replicas forward the same amount
+     * again.
      */
     private static final int MEMORY_PARTS = 8;
 
-    /** The minimum budget, which holds two requests of the maximum size. */
+    /**
+     * The lower bound of the memory limits for requests and for responses, which is enough for two requests of the
+     * maximum size.
+     */
     private static final long BYTES_MIN = 2L * ClientListenerFactory.REQUEST_BYTES_MAX;
 
-    /** The maximum number of requests waiting for memory. Each buffers one flow-control window, 16 MiB in total. */
+    /**
+     * The maximum number of requests that may wait for memory. Each waiting request already buffers one HTTP/2
+     * flow-control window, so together they use at most 16 MiB.
+     */
     private static final int REQUESTS_WAITING_MAX = 256;
 
     private final ByteBudget requests;
@@ -58,7 +65,12 @@ public final class ClientLimits {
         return ofProcess(connectionBytes, 0);
     }
 
-    /** @param connectionsPerAddress the maximum number of connections per client address, or 0 for no limit */
+    /**
+     * Derives the limits from this process's memory and file descriptor limit, and also limits the connections from
+     * each client address.
+     *
+     * @param connectionsPerAddress the maximum number of connections per client address, or 0 for no limit
+     */
     public static ClientLimits ofProcess(int connectionBytes, int connectionsPerAddress) {
         long heapBytes = Runtime.getRuntime().maxMemory();
         long bytes = Math.min(heapBytes, PlatformDependent.estimateMaxDirectMemory()) / MEMORY_PARTS;
@@ -79,50 +91,57 @@ public final class ClientLimits {
                 new PerAddressConnectionLimit(0, System::nanoTime));
     }
 
-    /** Returns the memory budget for requests, which are charged from their first bytes until the response is sent. */
+    /**
+     * Returns the limit on the memory of client requests. A request counts against it from its first bytes until its
+     * response is sent.
+     */
     public ByteBudget requests() {
         return requests;
     }
 
     /**
-     * Returns the memory budget for responses, which are charged from before they are loaded until the client has read
-     * them.
+     * Returns the limit on the memory of responses. A response counts against it from before its data is loaded until
+     * the client has read it.
      */
     public ByteBudget responses() {
         return responses;
     }
 
     /**
-     * Returns the part of the {@link #requests} memory that all unauthenticated callers use together. These are the
-     * callers that need an access key and have not shown a valid one.
+     * Returns the part of the request memory ({@link #requests}) that all unauthenticated callers share. A caller is
+     * unauthenticated if it needs an access key and has not presented a valid one.
      */
     public ByteBudget unauthenticatedRequests() {
         return unauthenticatedRequests;
     }
 
-    /** Returns the memory for long-lived state of clients: subscriptions, open streams and pending fetches. */
+    /**
+     * Returns the limit on the memory for the long-lived state of clients: subscriptions, open streams and fetch
+     * requests that wait for messages.
+     */
     public ByteBudget sessions() {
         return sessions;
     }
 
     /**
-     * Returns the part of the {@link #sessions} memory that all callers without a user use together for their pending
-     * fetches.
+     * Returns the part of the memory for long-lived client state ({@link #sessions}) that all anonymous callers share
+     * for their waiting fetch requests.
      */
     public ByteBudget anonymousSessions() {
         return anonymousSessions;
     }
 
     /**
-     * Returns the memory budget for streams whose call has ended but whose response the client has not read; see
-     * {@link UnreadResponseCounter}.
+     * Returns the limit on the memory of HTTP/2 streams whose call has ended but whose response the client has not
+     * read; see {@link UnreadResponseCounter}.
      */
     ByteBudget endedStreams() {
         return endedStreams;
     }
 
     /**
-     * Returns the memory budget for partly received HTTP/2 frames, on connections whose maximum frame size was raised.
+     * Returns the limit on the memory for partly received HTTP/2 frames, on connections whose maximum frame size was
+     * raised.
      */
     ByteBudget largeFrames() {
         return largeFrames;

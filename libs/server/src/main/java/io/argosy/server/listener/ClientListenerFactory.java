@@ -45,20 +45,22 @@ public final class ClientListenerFactory {
     public static final Duration UNAUTHENTICATED_REQUEST_MAX = Duration.ofSeconds(5);
 
     /**
-     * gRPC's inbound message limit. An oversized request below this limit gets a RocketMQ error status. Above it, gRPC
-     * aborts the call, which bounds memory use.
+     * The maximum request size that gRPC accepts. It is above the server's own request size limit, so that a moderately
+     * oversized request gets a RocketMQ error status. For a request above this size, gRPC aborts the call, which bounds
+     * memory use.
      */
     static final int INBOUND_BYTES_MAX = 16 << 20;
 
     /**
-     * The shortest allowed keepalive interval. The Argosy client pings every 10 s, C++ every 60 s while idle and Java
-     * every 300 s, and gRPC's default limit would disconnect them.
+     * The shortest interval at which a client may send keepalive pings. gRPC's default would disconnect the clients in
+     * use: the Argosy client pings every 10 s, RocketMQ's C++ client every 60 s while idle, and its Java client every
+     * 300 s.
      */
     private static final long PERMITTED_PING_SECONDS = PeerEndpoints.PERMITTED_PING_SECONDS;
 
     /**
-     * The server's keepalive interval. Pings detect clients whose host has disappeared, whose connections would
-     * otherwise never close.
+     * The interval at which the server sends keepalive pings to clients. Without pings, the connection of a client
+     * whose host has disappeared would never close.
      */
     private static final long PING_SECONDS = 60;
 
@@ -94,7 +96,10 @@ public final class ClientListenerFactory {
         return builder(listen, tls, limits, Optional.empty());
     }
 
-    /** Applies the limits for unauthenticated callers to every call of a public service that responds immediately. */
+    /**
+     * Wraps a service that needs no authentication and responds immediately, so that its calls get the request size and
+     * time limits of unauthenticated callers.
+     */
     public static ServerServiceDefinition withSmallRequests(BindableService service) {
         return ServerInterceptors.intercept(service, new ServerInterceptor() {
             @Override
@@ -106,7 +111,11 @@ public final class ClientListenerFactory {
         });
     }
 
-    /** @param second an additional protocol to accept on the same port as gRPC */
+    /**
+     * Returns a server builder without services, for a port that may accept a second protocol besides gRPC.
+     *
+     * @param second the protocol for clients that do not use gRPC, if any
+     */
     public static NettyServerBuilder builder(
             InetSocketAddress listen, ClientPortTls tls, ClientLimits limits, Optional<NonGrpcProtocol> second) {
         BROKEN_CONNECTIONS.setLevel(Level.WARNING);

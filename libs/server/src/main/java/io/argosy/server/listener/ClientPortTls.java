@@ -41,25 +41,26 @@ public final class ClientPortTls {
     private volatile ActiveCertificate active;
     private List<String> read;
 
-    /** The error from the last attempt to reload the files, or empty if it succeeded. */
+    /** The error from the last attempt to reload the certificate files, or empty if that attempt succeeded. */
     private String problem = "";
 
     /**
-     * The maximum time before expiry at which a certificate becomes due for renewal. It leaves time to fix a failing
-     * renewal.
+     * How long before its expiry a certificate is reported as due for renewal, which leaves time to fix a failing
+     * renewal. A short-lived certificate uses a shorter period.
      */
     private static final Duration RENEWED_BEFORE = Duration.ofDays(14);
 
     /**
-     * A short-lived certificate is due for renewal in the last fifth of its lifetime; this is the divisor. Renewal
-     * tools normally replace it earlier.
+     * The divisor of a short-lived certificate's lifetime that gives its renewal period: it is reported as due for
+     * renewal in the last fifth of its lifetime. Renewal tools normally replace it before then.
      */
     private static final int LAST_PART = 5;
 
     /**
-     * The active TLS context. Both times are the earliest in the certificate chain.
+     * The TLS context that new connections use, with the expiry and renewal times of its certificate chain.
      *
-     * @param renew when the certificate is due for renewal
+     * @param renew the earliest time at which a certificate in the chain is due for renewal; likewise, {@code end} is
+     *     the earliest expiry
      */
     private record ActiveCertificate(SslContext context, Instant end, Instant renew) {}
 
@@ -73,8 +74,9 @@ public final class ClientPortTls {
     }
 
     /**
-     * Uses the configured certificate, or generates a self-signed one. The Java, Go, C++ and C# clients use TLS by
-     * default and do not verify the certificate; the Python and Node.js clients verify it.
+     * Creates the client port's TLS configuration with the configured certificate, or with a generated self-signed one
+     * if none is configured. A self-signed certificate works for RocketMQ's Java, Go, C++ and C# clients, which use TLS
+     * by default without verifying it. The Python and Node.js clients do verify it.
      *
      * @param peers the TLS identity of this server toward other servers
      * @param name the subject name of a generated certificate

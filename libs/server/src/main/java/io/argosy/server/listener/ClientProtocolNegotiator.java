@@ -26,8 +26,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether a new client connection uses TLS or plaintext, and gRPC or remoting, and installs the matching
- * handlers. It also rejects connections that exceed the limits.
+ * Detects whether a new client connection uses TLS or plaintext, and gRPC or RocketMQ's remoting protocol, and installs
+ * the matching Netty handlers. It also rejects the connection if the server or the client's address has too many
+ * connections.
  */
 final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
@@ -39,7 +40,11 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
     private final Optional<NonGrpcProtocol> second;
     private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
 
-    /** @param second the protocol for clients that do not use gRPC */
+    /**
+     * Creates a negotiator for one client port.
+     *
+     * @param second the protocol for clients that do not use gRPC
+     */
     ClientProtocolNegotiator(ClientPortTls serverTls, ClientLimits limits, Optional<NonGrpcProtocol> second) {
         this.serverTls = serverTls;
         this.limits = limits;
@@ -160,7 +165,10 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             return true;
         }
 
-        /** Replaces gRPC's handlers, which would wait for HTTP/2, with the handler of the second protocol. */
+        /**
+         * Switches the connection to the non-gRPC protocol (RocketMQ remoting): removes gRPC's Netty handlers, which
+         * would wait for HTTP/2, and installs that protocol's handler.
+         */
         private ClientConnection takeFrames(ChannelHandlerContext channel, Optional<String> reason) {
             ChannelPipeline pipeline = channel.pipeline();
             while (pipeline.last() != channel.handler()) {

@@ -11,8 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Throttles accepting connections to the rate at which they are checked against the connection limit. Each accepted
- * connection holds a file descriptor, so a burst could use up the descriptors that the log needs.
+ * Pauses accepting new connections while too many accepted ones have not yet been checked against the connection limit.
+ * Each accepted connection holds a file descriptor, so a burst could otherwise use up the descriptors that the Raft log
+ * needs.
  *
  * <p>This class is a buffer allocator because Netty asks the allocator how many connections to accept at a time, and
  * gRPC offers no other access to its listening socket. It runs on the accept thread, except for the timer that ends a
@@ -25,14 +26,19 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
     private static final Executor PAUSE = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Runnable::run);
 
     /**
-     * The maximum number of consecutive pauses, so that a connection that closed before its check cannot block
-     * accepting forever.
+     * The maximum number of consecutive 5 ms pauses in accepting connections. A pause waits for accepted connections to
+     * be checked against the connection limit, and would never end if some of them closed before being checked.
      */
     private static final int PAUSES_MAX = 100;
 
     private final LongSupplier checkedCount;
 
-    /** @param checkedCount supplies the number of connections checked so far */
+    /**
+     * Creates a throttle for one listening socket.
+     *
+     * @param checkedCount supplies the number of accepted connections that have been checked against the connection
+     *     limit so far
+     */
     ConnectionAcceptThrottle(LongSupplier checkedCount) {
         this.checkedCount = checkedCount;
     }

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 final class ConnectionLifecycleFilter extends ServerTransportFilter {
 
     /**
-     * The CA that {@code argosy tls init} creates. Its certificates are backdated by one day to tolerate slow clocks.
+     * The name of the CA that {@code argosy tls init} creates. The certificates that it issues are valid from one day
+     * before their issue time, to tolerate slow clocks.
      */
     private static final String OWN_AUTHORITY = "CN=Argosy";
 

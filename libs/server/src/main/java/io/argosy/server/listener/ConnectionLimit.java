@@ -22,17 +22,23 @@ final class ConnectionLimit {
     private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);
 
     /**
-     * The minimum interval between file descriptor counts. Counting is expensive, and little besides client connections
-     * changes in between.
+     * The minimum interval between two counts of the process's open file descriptors. Counting is expensive, and mostly
+     * only the number of client connections changes in between, which this class tracks itself.
      */
     private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Limits the rejected connections that stay open to receive an error message to 1/40 of the descriptor limit. */
+    /**
+     * The process's file descriptor limit divided by this number is how many rejected connections may stay open at once
+     * to receive an error message.
+     */
     private static final int NOTIFY_DIVISOR = 40;
 
-    /** The maximum number of client addresses whose last rejection is remembered. */
+    /**
+     * The maximum number of client addresses for which the server remembers that it closed their last rejected
+     * connection without an error message.
+     */
     private static final int MACHINES_MAX = 10_000;
 
     private final int memoryMax;
@@ -52,7 +58,11 @@ final class ConnectionLimit {
     private long rejectedSinceLine;
     private long brokenOffSinceLine;
 
-    /** @param memoryMax the number of connections for which there is enough memory */
+    /**
+     * Creates a limit that depends on both memory and free file descriptors.
+     *
+     * @param memoryMax the number of connections for which there is enough memory
+     */
     ConnectionLimit(int memoryMax, FileDescriptorCounter descriptors, LongSupplier nanoClock) {
         this.memoryMax = memoryMax;
         this.descriptors = descriptors;
@@ -65,12 +75,18 @@ final class ConnectionLimit {
         return connections.size();
     }
 
-    /** Records that a new connection has been checked against the limits. */
+    /**
+     * Counts a newly accepted connection as checked against the connection limits. The listener pauses accepting while
+     * too many connections are unchecked.
+     */
     void checked() {
         checkedCount.incrementAndGet();
     }
 
-    /** Returns the number of connections checked so far, including rejected ones. */
+    /**
+     * Returns the number of connections that have been checked against the connection limits so far, including rejected
+     * ones.
+     */
     long checkedCount() {
         return checkedCount.get();
     }
@@ -109,8 +125,8 @@ final class ConnectionLimit {
     }
 
     /**
-     * Updates the idle times, and closes connections above the current limit to free descriptors for log files. Call
-     * this about once per second.
+     * Updates how long each client connection has been idle. If there are more connections than the limit now allows,
+     * closes the longest idle ones to free file descriptors for log files. Call this about once per second.
      */
     synchronized void enforce() {
         int max = max();
@@ -143,11 +159,12 @@ final class ConnectionLimit {
     }
 
     /**
-     * Returns whether a rejected connection may stay open to receive an error message, and if so counts it until
+     * Returns whether a rejected connection may stay open to receive an error message. If so, it is counted until
      * {@link #notified} is called.
      *
      * <p>For each client address, only every second rejection gets a message. The first connection is closed without
-     * one, because gRPC clients try their next server address only then. A client that comes back is told the reason.
+     * one, because a gRPC client tries its next server address only if the connection fails. A client that comes back
+     * is told the reason.
      */
     boolean mayNotify(SocketAddress client) {
         synchronized (closedSilently) {

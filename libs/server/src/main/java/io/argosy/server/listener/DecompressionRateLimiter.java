@@ -14,10 +14,13 @@ import java.util.function.LongSupplier;
  */
 public final class DecompressionRateLimiter {
 
-    /** The decompressed bytes per second that each caller may cause, beyond the allowance that every request has. */
+    /**
+     * The decompressed bytes per second that one user or connection may cause. Only the bytes beyond 16 times a
+     * request's compressed size, and beyond 64 KiB, are counted.
+     */
     public static final int BYTES_PER_SECOND = 128 << 20;
 
-    /** The reason for a rejection. The request can be retried. */
+    /** The error message for a request that exceeds the decompression rate limit. The client can retry the request. */
     public static final String EXCEEDED = "the requests of this caller expand to more than " + (BYTES_PER_SECOND >> 20)
             + " MiB per second when they are unpacked; nothing was stored, send again";
 
@@ -28,8 +31,8 @@ public final class DecompressionRateLimiter {
     private final LongSupplier nanoClock;
 
     /**
-     * For each caller, the time at which its past decompression has been paid for at the allowed rate. The key is a
-     * user name or a connection.
+     * For each user name or anonymous connection, the time at which its decompression so far would have finished at the
+     * allowed rate. A time in the future means that the caller is over the rate limit.
      */
     private final Map<Object, Long> paidNanos = new ConcurrentHashMap<>();
 
@@ -67,8 +70,9 @@ public final class DecompressionRateLimiter {
     }
 
     /**
-     * Returns how far the caller is ahead of its allowed rate, in nanoseconds. A negative result is unused allowance,
-     * which is capped at one second. More than one second ahead means that the clock was set back, and counts as 0.
+     * Returns how many nanoseconds a caller must wait until it is within the decompression rate limit again. A negative
+     * result is unused allowance, which is capped at one second. A wait of more than one second can only mean that the
+     * clock was set back, and is returned as 0.
      */
     private static long debtNanos(long paidNanos, long nowNanos) {
         long debt = paidNanos - nowNanos;

@@ -18,8 +18,8 @@ interface FileDescriptorCounter {
     long max();
 
     /**
-     * Returns a counter that falls back to its last result when counting fails, because counting itself needs a free
-     * descriptor.
+     * Wraps the suppliers of the open file descriptor count and of its limit. If counting fails, the previous count is
+     * returned. That happens when descriptors run out, because counting needs one itself.
      */
     static FileDescriptorCounter counted(LongSupplier open, LongSupplier max) {
         AtomicLong last = new AtomicLong();
@@ -41,7 +41,10 @@ interface FileDescriptorCounter {
         };
     }
 
-    /** Returns the counter for this process. It reports no limit on non-Unix systems. */
+    /**
+     * Returns the file descriptor counter for this process. On non-Unix systems, it reports 0 open descriptors and an
+     * unlimited maximum.
+     */
     static FileDescriptorCounter ofProcess() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             return counted(system::getOpenFileDescriptorCount, system::getMaxFileDescriptorCount);

@@ -49,8 +49,9 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
     }
 
     /**
-     * Allows the requests of the call that is starting to exceed 64 KiB when decompressed. The work counts against the
-     * given caller's rate limit.
+     * Allows the requests of the current gRPC call to exceed 64 KiB when decompressed. The decompressed bytes count
+     * against the decompression rate limit of the user, or of the connection if the user is empty. Call this only while
+     * the call is starting.
      */
     static void admit(String user, ClientConnection connection) {
         CallerSlot slot = SLOT.get();
@@ -116,7 +117,10 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
             return read;
         }
 
-        /** gRPC closes the stream whether or not it could parse the request. */
+        /**
+         * Counts the decompressed bytes against the caller's rate limit. This also covers invalid requests, because
+         * gRPC closes the stream whether or not it could parse the request.
+         */
         @Override
         public void close() throws IOException {
             if (caller != null) {

@@ -12,13 +12,19 @@ import java.util.concurrent.TimeUnit;
 /** Tracks the accepted connections and how long each has been idle. Not thread-safe. */
 final class IdleConnectionTracker {
 
-    /** A connection without calls for this long is closed if another client wants to connect. */
+    /**
+     * How long a connection must have had no calls before it may be closed to make room for a new client at the
+     * connection limit.
+     */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** A client connection that any thread can query or close. */
     interface Connection {
 
-        /** Returns a number that changes with each new call. */
+        /**
+         * Returns a number that changes whenever a call starts on this connection. Comparing two readings shows whether
+         * the connection was used in between.
+         */
         int newestCall();
 
         boolean hasCalls();

@@ -24,7 +24,11 @@ final class PerAddressConnectionLimit {
     private long loggedNanos;
     private long rejectedSinceLine;
 
-    /** @param max the maximum number of connections per address, or 0 for no limit */
+    /**
+     * Creates a limit that applies to each client IP address separately.
+     *
+     * @param max the maximum number of connections per address, or 0 for no limit
+     */
     PerAddressConnectionLimit(int max, LongSupplier nanoClock) {
         this.max = max;
         this.nanoClock = nanoClock;

@@ -18,23 +18,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP/2 flow controller that makes a connection's large requests wait for memory. A client can always send the
- * start of a request, and the rest only after the request is admitted. {@link StreamMessageMemoryTracker} does the same for each
- * message of a stream. Runs on the connection's thread.
+ * start of a request, but can send the remainder only after the server has reserved memory for it.
+ * {@link StreamMessageMemoryTracker} does the same for each message of a streaming call. Runs on the connection's
+ * thread.
  *
- * <p>gRPC reads a message as fast as it arrives and replenishes the window before any handler sees the message. This
- * class reads the message size from the stream's first frame. While a stream must wait, it withholds the window
- * updates, so the client sends at most {@link #WINDOW_BYTES}. A request that fits into its first frame costs only the
- * size check.
+ * <p>gRPC alone would read a message as fast as it arrives, and replenish the flow-control window before any handler
+ * sees the message. This class reads the message size from the stream's first frame. While a stream waits for memory,
+ * this class withholds its window updates, so the client sends at most {@link #WINDOW_BYTES}. A request that fits into
+ * its first frame costs only the size check.
  *
  * <p>A client may still send frames for a closed stream, for example after a deadline. Netty then passes a null stream,
  * and the bytes must still count toward the connection's window.
  */
 final class RequestFlowController implements Http2LocalFlowController {
 
-    /** The initial stream window, which a client can send without being admitted. This is the HTTP/2 default. */
+    /**
+     * The initial HTTP/2 flow-control window of a stream, which is the protocol's default. A client can send this many
+     * bytes of a request before the server has reserved memory for it.
+     */
     static final int WINDOW_BYTES = 65_535;
 
-    /** The connection-level window, which is replenished regardless of the state of individual streams. */
+    /**
+     * The HTTP/2 flow-control window of the whole connection. It is replenished even while individual streams wait for
+     * memory.
+     */
     private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
 
     /** The size of a gRPC message header: a compression flag (1 byte) and the length (4 bytes). */
@@ -45,14 +52,14 @@ final class RequestFlowController implements Http2LocalFlowController {
     private final Http2LocalFlowController flow;
 
     /**
-     * The stream property that holds the flow-control state. For an {@link #expect expected} unary call, it is the
-     * {@link RequestSizeListener} before the first frame and {@link PartialRequest} afterwards. For other calls, it is null,
-     * {@link #KEPT_SMALL}, {@link #PROMPT} or the user's {@link ByteBudget} before the first frame, and
-     * {@link StreamMessageMemoryTracker} afterwards.
+     * The key under which each HTTP/2 stream stores its flow-control state. A unary call registered with
+     * {@link #expect} stores its {@link RequestSizeListener} until its first data frame, and then a
+     * {@link PartialRequest}. Any other call stores null, {@link #KEPT_SMALL}, {@link #PROMPT} or the user's
+     * {@link ByteBudget} until its first data frame, and then a {@link StreamMessageMemoryTracker}.
      */
     private final Http2Connection.PropertyKey key;
 
-    /** The key of the stream property that holds the action to cancel the stream's abort timeout. */
+    /** The key under which an HTTP/2 stream with a time limit stores the action that cancels that limit. */
     private final Http2Connection.PropertyKey probationKey;
 
     private final ClientLimits limits;
@@ -63,9 +70,12 @@ final class RequestFlowController implements Http2LocalFlowController {
     /** A unary request whose first frame has arrived. */
     private static final class PartialRequest {
         final RequestSizeListener request;
-        /** The bytes that are still to come; negative if the client has sent more than it announced. */
+        /**
+         * The number of bytes of the request that have not arrived yet. It is negative if the client has sent more than
+         * the length in its gRPC message header.
+         */
         long missingBytes;
-        /** Whether the client may send more than its first window. */
+        /** Whether the client may send the whole request, rather than only the initial HTTP/2 flow-control window. */
         boolean admitted;
 
         int keptBytes;
@@ -76,7 +86,10 @@ final class RequestFlowController implements Http2LocalFlowController {
         }
     }
 
-    /** Marks a stream of an unauthenticated caller. */
+    /**
+     * The marker for the stream of an unauthenticated caller, whose messages must fit into the initial HTTP/2
+     * flow-control window.
+     */
     private static final Object KEPT_SMALL = new Object();
 
     /** Marks a stream that is aborted if one of its messages stays incomplete for too long. */
@@ -109,17 +122,23 @@ final class RequestFlowController implements Http2LocalFlowController {
         return gate;
     }
 
-    /** Returns this connection's part of the request memory, which its calls without a user are charged to. */
+    /**
+     * Returns the object that tracks this connection's usage of the server's request memory limit. Calls without an
+     * authenticated user reserve their memory through it.
+     */
     ByteBudget connectionShare() {
         return connectionShare;
     }
 
-    /** Enlarges the connection's window once the HTTP/2 handshake is complete. */
+    /** Enlarges the connection-level flow-control window. Call this once the HTTP/2 handshake is complete. */
     void open() throws Http2Exception {
         flow.incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES - WINDOW_BYTES);
     }
 
-    /** Registers the unary request of the starting call and returns its stream ID. */
+    /**
+     * Registers a listener for the request size of the unary call that is currently starting, and returns that call's
+     * HTTP/2 stream ID.
+     */
     int expect(RequestSizeListener request) {
         Http2Stream stream = newest();
         stream.setProperty(key, request);
@@ -135,7 +154,10 @@ final class RequestFlowController implements Http2LocalFlowController {
         var unused = putOnProbation(newest(), lifetime);
     }
 
-    /** Charges the partly received messages of the call that is starting to the given memory budget. */
+    /**
+     * Makes the partly received messages of the call that is currently starting count against the given user's memory
+     * limit.
+     */
     void chargeTo(ByteBudget share) {
         newest().setProperty(key, share);
     }
@@ -192,8 +214,8 @@ final class RequestFlowController implements Http2LocalFlowController {
     }
 
     /**
-     * Enlarges the window of the starting call, which must limit its own memory use. Has no effect after
-     * {@link #keepSmall}.
+     * Enlarges the HTTP/2 flow-control window of the call that is currently starting. That call's handler must limit
+     * its own memory use. Has no effect on a call that {@link #keepSmall} has restricted.
      */
     void widen(int windowBytes) throws Http2Exception {
         if (newest().getProperty(key) != KEPT_SMALL) {
@@ -254,8 +276,8 @@ final class RequestFlowController implements Http2LocalFlowController {
     }
 
     /**
-     * Counts received bytes and stops the stream if they exceed the announced size. gRPC would otherwise read a second
-     * request of any size, for which no memory is reserved.
+     * Counts the received bytes of a unary request, and stops reading its stream if they exceed the length in the gRPC
+     * message header. gRPC would otherwise read a second request of any size, for which no memory is reserved.
      */
     private static void arrived(PartialRequest arriving, int bytes) {
         boolean wasWithin = arriving.missingBytes >= 0;
@@ -309,7 +331,7 @@ final class RequestFlowController implements Http2LocalFlowController {
             return;
         }
         arriving.admitted = true;
-        // While a connection is closing, its closed streams are still listed.
+        // Also check the stream's state, because a closing connection still lists its closed streams.
         if (connection.stream(stream.id()) != stream || stream.state() == Http2Stream.State.CLOSED) {
             return; // The client has disconnected.
         }
@@ -336,7 +358,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         return flow.consumeBytes(stream, bytes);
     }
 
-    // ---- delegated unchanged ----
+    // ---- Methods that only delegate to Netty's flow controller ----
 
     @Override
     public void channelHandlerContext(ChannelHandlerContext newContext) throws Http2Exception {

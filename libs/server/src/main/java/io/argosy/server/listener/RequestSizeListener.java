@@ -4,12 +4,16 @@ package io.argosy.server.listener;
 public interface RequestSizeListener {
 
     /**
-     * Reports the size of a request that did not fit into its first frame.
+     * Reports the size of a request that did not fit into its first HTTP/2 frame, so that memory can be reserved for
+     * it.
      *
-     * @param letIn lets the client send the rest; may be run at most once, on any thread
+     * @param letIn lets the client send the remainder of the request; may be run at most once, on any thread
      */
     void announced(int sizeBytes, Runnable letIn);
 
-    /** Reports that the client has sent more than one request. The rest is not read. */
+    /**
+     * Reports that the client has sent data beyond the single request that a unary call allows. The server stops
+     * reading the call's stream.
+     */
     void exceeded();
 }

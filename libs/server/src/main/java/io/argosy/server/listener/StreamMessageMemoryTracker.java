@@ -7,12 +7,15 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Charges each incomplete message of a gRPC stream to the request memory budget, and pauses the stream while a large
- * message waits for memory. Runs on the connection's thread.
+ * Reserves memory for each partly received message of a gRPC stream, within the server's request memory limit. Pauses
+ * the stream while a large message waits for memory. Runs on the connection's thread.
  */
 final class StreamMessageMemoryTracker {
 
-    /** How long a message may wait for memory. After that the call is aborted, and the client opens a new one. */
+    /**
+     * How long an incoming message may wait for memory. After that, its gRPC stream is aborted, and the client opens a
+     * new stream.
+     */
     private static final long TIMEOUT_SECONDS = 10;
 
     private static final int HEADER_BYTES = RequestFlowController.MESSAGE_HEADER_BYTES;
@@ -22,11 +25,14 @@ final class StreamMessageMemoryTracker {
     private final EventExecutor thread;
     private final StreamControl call;
 
-    /** The number of bytes of the current message header read so far. {@code length} accumulates its length field. */
+    /**
+     * The number of bytes read so far of the current gRPC message's 5-byte header. The message length from that header
+     * is accumulated in {@code length}.
+     */
     private int headerBytes;
 
     private int length;
-    /** The remaining bytes of the current message. */
+    /** The number of bytes of the current gRPC message that have not arrived yet. */
     private long leftBytes;
 
     private long takenBytes;
@@ -36,22 +42,29 @@ final class StreamMessageMemoryTracker {
     private Optional<ByteBudget.PendingReservation> waiting = Optional.empty();
     private Optional<ScheduledFuture<?>> timeout = Optional.empty();
 
-    /** Controls the stream whose messages are being counted. */
+    /** The operations with which the tracker resumes, aborts or sets a time limit on its HTTP/2 stream. */
     interface StreamControl {
 
-        /** Resumes the stream by returning the withheld bytes to its flow-control window. */
+        /**
+         * Resumes a stream that was paused while waiting for memory, by returning the withheld {@code keptBytes} to its
+         * HTTP/2 flow-control window.
+         */
         void resume(int keptBytes);
 
         void end();
 
         /**
-         * Reports a partly received message. If the stream must complete its messages within a time limit, starts that
-         * timeout and returns the action that cancels it. Otherwise returns empty.
+         * Starts the time limit for receiving the remainder of a partly received message, and returns the action that
+         * cancels that limit. Returns empty if this stream has no time limit.
          */
         Optional<Runnable> probation();
     }
 
-    /** @param bytesMax the maximum message size */
+    /**
+     * Creates a tracker for one gRPC stream.
+     *
+     * @param bytesMax the maximum message size
+     */
     StreamMessageMemoryTracker(ByteBudget budget, int bytesMax, EventExecutor thread, StreamControl call) {
         this.budget = budget;
         this.bytesMax = bytesMax;
@@ -59,7 +72,10 @@ final class StreamMessageMemoryTracker {
         this.call = call;
     }
 
-    /** Processes newly received bytes of the stream. */
+    /**
+     * Scans newly received bytes of the stream for gRPC message boundaries. Reserves memory when a message is left
+     * incomplete, and releases it when the message is complete.
+     */
     void read(ByteBuf data) {
         int at = data.readerIndex();
         int end = data.writerIndex();
@@ -75,7 +91,8 @@ final class StreamMessageMemoryTracker {
             }
             int next = data.getByte(at) & 0xff;
             at++;
-            // The first byte says whether the message is compressed.
+            // Bytes 2 to 5 of a gRPC message header are the length. The first byte is the compression flag, and is
+            // skipped.
             length = headerBytes == 0 ? 0 : length << 8 | next;
             headerBytes++;
             if (headerBytes == HEADER_BYTES) {
@@ -92,8 +109,8 @@ final class StreamMessageMemoryTracker {
         boolean unsolicited = bytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX;
         endProbation = call.probation();
         if (unsolicited && endProbation.isPresent()) {
-            // This small message is bounded by a timeout, so it is not charged. Charging it would let unauthenticated
-            // callers use up the memory for small requests.
+            // Reserve no memory for a small message that has a time limit. Otherwise, unauthenticated callers could use
+            // up the memory that is set aside for small requests.
             return;
         }
         if (bytes <= bytesMax && (unsolicited ? budget.takeUnsolicited(bytes) : budget.take(bytes))) {
@@ -133,7 +150,10 @@ final class StreamMessageMemoryTracker {
         }
     }
 
-    /** Returns false if the consumed bytes must be withheld from the flow-control window, which pauses the client. */
+    /**
+     * Records that gRPC has consumed the given bytes. Returns false while a message waits for memory; the bytes must
+     * then not be returned to the HTTP/2 flow-control window, which pauses the client.
+     */
     boolean consumed(int bytes) {
         if (waiting.isEmpty()) {
             return true;
@@ -151,7 +171,10 @@ final class StreamMessageMemoryTracker {
         }
     }
 
-    /** Releases all reservations after the call has ended for any reason. */
+    /**
+     * Releases the stream's reserved memory and cancels any wait for memory. Called when the stream has closed for any
+     * reason.
+     */
     void closed() {
         over = true;
         timeout.ifPresent(timer -> timer.cancel(false));

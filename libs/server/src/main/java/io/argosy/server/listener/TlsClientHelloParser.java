@@ -16,8 +16,8 @@ final class TlsClientHelloParser {
     private TlsClientHelloParser() {}
 
     /**
-     * Returns whether the message has the ALPN extension. Returns true for a malformed message, so that gRPC reports
-     * the error.
+     * Returns whether the TLS ClientHello has the ALPN extension, which marks a gRPC client. Also returns true for a
+     * malformed ClientHello, so that gRPC's handlers report the error.
      */
     static boolean hasAlpn(ByteBuf hello) {
         ByteBuf in = hello.slice();

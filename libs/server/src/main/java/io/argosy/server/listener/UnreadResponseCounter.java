@@ -3,20 +3,21 @@ package io.argosy.server.listener;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Counts the calls of one connection that have ended, but whose response the client has not read. Each keeps its stream
- * in memory, however short the response is. Thread-safe.
+ * Counts the calls of one connection that have ended, but whose response the client has not read. Each such call keeps
+ * its HTTP/2 stream in memory, however short the response is. Thread-safe.
  */
 public final class UnreadResponseCounter {
 
-    /** The memory of an open stream. */
+    /** The estimated memory that one open HTTP/2 stream uses on the server. */
     public static final int STREAM_BYTES = 4 << 10;
 
     /**
-     * The number of unread responses that a connection may always have, so that slow clients do not affect the others.
+     * The number of unread responses that a connection may have even when the server-wide memory limit for them is
+     * reached. This keeps slow clients from causing failures for other clients.
      */
     private static final int ALWAYS_ALLOWED = 16;
 
-    /** The memory budget for the ended streams of all connections. */
+    /** The server-wide limit on the memory of HTTP/2 streams whose call has ended but whose response is unread. */
     private final ByteBudget all;
 
     private final AtomicInteger own = new AtomicInteger();
@@ -36,8 +37,8 @@ public final class UnreadResponseCounter {
     }
 
     /**
-     * Returns whether the connection's new calls must fail without a response body, which would only add to the unread
-     * responses.
+     * Returns whether this connection has too many unread responses. Its new calls must then fail without a response
+     * body, because a body would be one more unread response.
      */
     public boolean areTooMany() {
         return own.get() > ALWAYS_ALLOWED && all.isFull();

@@ -12,15 +12,16 @@ import java.util.concurrent.TimeUnit;
 /** Creates JDK HTTP servers with limits on connections and threads. */
 public final class HttpServerFactory {
 
-    /** The maximum number of connections, including unauthenticated ones. */
+    /** The maximum number of open connections to one HTTP server, whether or not they are authenticated. */
     static final int CONNECTIONS_MAX = 200;
 
     /** The timeout for an idle connection or an incomplete request. */
     private static final int SILENT_SECONDS_MAX = 10;
 
     /**
-     * The system properties that set these limits, which is the only way the JDK offers. They are read when the first
-     * server starts and apply to the whole process. Values set by the user take precedence.
+     * The system properties that set the HTTP server's connection limit and timeouts; the JDK offers no other way to
+     * set them. They are read when the first HTTP server starts and apply to the whole process. Values set by the user
+     * take precedence.
      */
     private static final Map<String, Integer> LIMITS = Map.of(
             "jdk.httpserver.maxConnections", CONNECTIONS_MAX,

@@ -202,7 +202,11 @@ public final class MetricCatalog {
         HISTOGRAM
     }
 
-    /** @param meaning the description, as plain text */
+    /**
+     * The definition of one Prometheus metric.
+     *
+     * @param meaning the description, as plain text
+     */
     public record Metric(String name, Kind kind, List<String> labels, String meaning) {
 
         public Metric {
@@ -210,8 +214,8 @@ public final class MetricCatalog {
         }
 
         /**
-         * Returns whether this is a consumer group metric. Every replica exports those, so queries use only the
-         * leader's value.
+         * Returns whether this metric describes a consumer group. Every replica exports such metrics, so dashboard
+         * queries use only the leader's value.
          */
         public boolean isOfGroups() {
             return labels.contains("group");

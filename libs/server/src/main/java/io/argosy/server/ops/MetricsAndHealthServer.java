@@ -33,7 +33,11 @@ public final class MetricsAndHealthServer implements AutoCloseable {
         this.threads = threads;
     }
 
-    /** @throws ServerStartException if the address cannot be bound */
+    /**
+     * Starts the HTTP server for the metrics and health endpoints.
+     *
+     * @throws ServerStartException if the address cannot be bound
+     */
     public static MetricsAndHealthServer start(HostPort listen, ServerMetrics metrics, ReadinessChecks readiness) {
         HttpServer http;
         try {
@@ -51,7 +55,10 @@ public final class MetricsAndHealthServer implements AutoCloseable {
         return http.getAddress().getPort();
     }
 
-    /** Waits briefly for running scrapes, so that the caller can close what they read. A second call does nothing. */
+    /**
+     * Stops the HTTP server, and waits briefly for metric scrapes in progress, so that the caller can safely close the
+     * components that they read. A second call does nothing.
+     */
     @Override
     public synchronized void close() {
         if (threads.isShutdown()) {

@@ -7,8 +7,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * Tracks whether the process is ready for traffic, and if not, why. The process is not ready while starting, depends on
- * the registered checks after {@link #open}, and is not ready again after {@link #close}. Thread-safe.
+ * Tracks whether the process is ready for traffic, and if not, why. The process is never ready before {@link #open} or
+ * after {@link #close}. In between, it is ready whenever all registered checks pass. Thread-safe.
  */
 public final class ReadinessChecks {
 
@@ -25,17 +25,22 @@ public final class ReadinessChecks {
         checks.add(new Check(name, problem));
     }
 
-    /** Adds a note for operators that, unlike a {@link #check}, does not affect readiness. */
+    /**
+     * Adds a source of informational text for the readiness endpoint's response. Unlike a {@link #check}, it does not
+     * affect readiness.
+     */
     public void note(String name, Supplier<Optional<String>> note) {
         notes.add(new Check(name, note));
     }
 
-    /** Marks startup as complete. From now on, the checks determine readiness. */
+    /**
+     * Marks the server's startup as complete. From now on, the process is ready whenever all registered checks pass.
+     */
     public void open() {
         closed = Optional.empty();
     }
 
-    /** Marks the process as not ready, regardless of the checks. */
+    /** Marks the process as not ready for the given reason, even if all registered checks pass. */
     public void close(String reason) {
         closed = Optional.of(reason);
     }

@@ -23,7 +23,11 @@ public final class ServerMetrics implements AutoCloseable {
     private final JvmGcMetrics gc = new JvmGcMetrics();
     private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
 
-    /** @param component the server type, {@code broker} or {@code namesrv} */
+    /**
+     * Creates a Prometheus registry with the JVM, process and build metrics.
+     *
+     * @param component the server type, {@code broker} or {@code namesrv}
+     */
     public ServerMetrics(String component, String version) {
         Gauge.builder("argosy.up", () -> 1)
                 .description("1 as long as the process answers")
@@ -60,7 +64,8 @@ public final class ServerMetrics implements AutoCloseable {
     }
 
     /**
-     * Returns the metrics in Prometheus text format 0.0.4. Synchronized, because the pre-scrape actions replace series.
+     * Returns the metrics in Prometheus text format 0.0.4. Synchronized, because the actions registered with
+     * {@code beforeScrape} replace time series, which a concurrent scrape could be reading.
      */
     public synchronized String scrape() {
         beforeScrape.forEach(Runnable::run);

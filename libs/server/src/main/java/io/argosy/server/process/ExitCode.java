@@ -1,8 +1,8 @@
 package io.argosy.server.process;
 
 /**
- * The exit codes of a server process, documented in docs/reference/configuration.md. After SIGTERM the JVM exits with
- * 143, and a replica that halts itself uses separate codes.
+ * The exit codes of a server process, documented in docs/reference/configuration.md. Two cases are not listed here: the
+ * JVM exits with 143 after SIGTERM, and a running replica that halts on a fatal error has its own codes.
  */
 public enum ExitCode {
     OK(0),
@@ -11,7 +11,8 @@ public enum ExitCode {
     /** The command line or the configuration is invalid. */
     BAD_CONFIGURATION(2),
     /**
-     * A listen address is in use or not local. Code 3 is skipped because the JVM uses it when it runs out of memory.
+     * A listen address is in use or does not belong to this machine. Exit code 3 is skipped because the JVM uses it
+     * when it runs out of memory.
      */
     CANNOT_LISTEN(4),
     /** Another process is using the data directory. */

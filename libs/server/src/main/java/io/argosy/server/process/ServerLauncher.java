@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  * Runs a server process: parses the command line, loads the configuration, starts the server and stops it on shutdown.
  *
  * @param name the command name, {@code broker} or {@code namesrv}
- * @param binder validates the configuration and returns the starter, or throws {@link ConfigException} or
- *     {@link ServerStartException}. {@code --check} stops after this step, so it should do all validation that needs no ports
- *     or data
+ * @param binder validates the configuration and returns the object that starts the server, or throws
+ *     {@link ConfigException} or {@link ServerStartException}. With {@code --check}, the process ends after this
+ *     function, so it should do all validation that needs no ports or data
  */
 public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<ResolvedConfig, Starter> binder) {
 
@@ -51,22 +51,26 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
         }
 
         /**
-         * Returns errors that fail {@code --check} and a first start. If the server has run here before, they are only
-         * warnings, because an upgrade must not break a working installation.
+         * Returns the configuration errors that prevent a new server from starting, and fail {@code --check} for it. If
+         * the server has run on this machine before, they are only warnings, because an upgrade must not break a
+         * working installation.
          */
         default List<String> mistakes() {
             return List.of();
         }
 
         /**
-         * Returns problems with this machine, one line each. They are separate from warnings because {@code --check}
-         * may run on another machine.
+         * Returns the problems with this machine's system settings, one line each. They are reported apart from
+         * configuration warnings, because {@code --check} may run on a different machine than the server.
          */
         default List<String> machineProblems() {
             return List.of();
         }
 
-        /** Returns whether the server may have run here before. */
+        /**
+         * Returns whether the server may have been started on this machine before. If so, the configuration errors from
+         * {@code mistakes()} are only warnings.
+         */
         default boolean mayHaveRun() {
             return true;
         }
@@ -85,7 +89,12 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "shutdown"));
     }
 
-    /** @param server the running server, or empty if startup failed or only information was printed */
+    /**
+     * The outcome of an attempt to start the server.
+     *
+     * @param server the running server, or empty if startup failed or the command only printed information, as with
+     *     {@code --help}
+     */
     record StartResult(ExitCode exitCode, Optional<AutoCloseable> server) {}
 
     StartResult start(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {

@@ -2,7 +2,10 @@ package io.argosy.server.remoting;
 
 import java.util.List;
 
-/** Converts the language numbers and version ordinals in the headers of remoting clients. */
+/**
+ * Converts between names and the numbers with which a RocketMQ remoting client identifies its programming language and
+ * version in each request header.
+ */
 public final class ClientLanguageCodes {
 
     private static final List<String> NAMES = List.of(
@@ -12,8 +15,8 @@ public final class ClientLanguageCodes {
     private static final int OTHER = 7;
 
     /**
-     * The number that stands for version 4.9.0 in a remoting header. Since 3.x, RocketMQ uses two numbers per version,
-     * and reserves ten patch versions per minor version.
+     * The number that stands for RocketMQ version 4.9.0 in a remoting header. Other version numbers are computed from
+     * it: since 3.x, each patch version adds 2 and each minor version adds 20.
      */
     private static final int OF_490 = 393;
 
@@ -31,8 +34,8 @@ public final class ClientLanguageCodes {
     }
 
     /**
-     * Returns whether clients in this language treat a response without a required field as a failure. Others would
-     * read 0.
+     * Returns whether remoting clients in the given language treat a response that lacks a required field as a failure.
+     * Clients in other languages read the missing field as 0.
      */
     static boolean failsWithoutField(int number) {
         String name = name(number);
@@ -40,25 +43,31 @@ public final class ClientLanguageCodes {
     }
 
     /**
-     * Returns whether the client can use an IPv6 store host. The C++ client and Java clients before 4.6.0 cannot decode
-     * one, and the Go client cannot connect to one.
+     * Returns whether the client can handle an IPv6 address in a message's store host field, which names the broker
+     * that stored the message. The C++ client and Java clients before 4.6.0 cannot decode such an address, and the Go
+     * client cannot connect to it.
      */
     public static boolean supportsIpv6Hosts(int number, int version) {
         return name(number).equals("JAVA") && version >= OF_460;
     }
 
-    /** Returns whether this is the C++ client, which the Python binding also uses. */
+    /**
+     * Returns whether the language number is that of RocketMQ's C++ client, on which its Python client is also built.
+     */
     public static boolean isCpp(int number) {
         return name(number).equals("CPP");
     }
 
-    /** Returns the version for an ordinal, for example {@code 4.9.8} for 409. */
+    /** Converts the version number in a remoting header to a RocketMQ version, for example 409 to {@code 4.9.8}. */
     public static String version(int ordinal) {
         int digits = 490 + (ordinal - OF_490) / 2;
         return digits < 300 ? "" : digits / 100 + "." + digits / 10 % 10 + "." + digits % 10;
     }
 
-    /** Returns the ordinal of a version, or the ordinal of this server if the version has another form. */
+    /**
+     * Converts a RocketMQ version such as {@code 4.9.8} to its number in a remoting header. For a version in any other
+     * form, returns the number that this server reports.
+     */
     public static int ordinal(String version) {
         return version.matches("[3-9]\\.\\d\\.\\d")
                 ? OF_490 + 2 * (Integer.parseInt(version.replace(".", "")) - 490)

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards the commits and rollbacks of remoting producers to the leader of the half message's broker group. Name servers
- * do so too: a producer that has never sent to the topic has no route, and sends the request to its name server. The
- * committer of Apache Flink's sink is such a producer.
+ * Forwards a remoting producer's transaction commit or rollback to the leader of the broker group that stores the
+ * transactional message. It also runs on name servers, because a producer that has never sent to the topic has no
+ * route, and sends the request to its name server. Apache Flink's RocketMQ sink commits through such a producer.
  */
 public final class EndTransactionHandler {
 
@@ -21,7 +21,10 @@ public final class EndTransactionHandler {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    /** The maximum size of a request whose signature is forwarded, because gRPC headers carry the signed bytes. */
+    /**
+     * The maximum size of a commit or rollback request whose signature a name server forwards to a broker. The limit
+     * exists because the signed bytes travel in gRPC headers.
+     */
     private static final int RELAYED_BYTES_MAX = 3000;
 
     private static final int COMMIT = 8;
@@ -33,28 +36,36 @@ public final class EndTransactionHandler {
 
     private final String ownGroup;
 
-    /** @param ownGroup the broker group for a request that names none; empty on a name server */
+    /**
+     * Creates the handler.
+     *
+     * @param ownGroup the broker group to use if a request does not name one; empty on a name server
+     */
     EndTransactionHandler(String ownGroup) {
         this.ownGroup = ownGroup;
     }
 
     /**
-     * Encodes the internal ID (ticket) of a delayed or half message as the position field of RocketMQ's offset message
-     * ID (ADR 29).
+     * Encodes the ticket (the broker's internal ID) of a delayed or uncommitted transactional message for use in
+     * RocketMQ's offset message ID, in the field that normally holds a log position (ADR 29).
      */
     public static long pendingPosition(long ticket) {
         return PENDING | ticket;
     }
 
     /**
-     * Extracts the internal ID (ticket) of a half message from the position field of its offset message ID. Earlier
-     * versions wrote the plain ticket into that field.
+     * Extracts the ticket (the broker's internal ID) of an uncommitted transactional message from the log position
+     * field of its RocketMQ offset message ID. Also accepts a ticket without the marker bits, which earlier versions
+     * wrote.
      */
     public static long ticket(long position) {
         return position & ((1L << TICKET_BITS) - 1);
     }
 
-    /** The client does not wait for the response. If the request is lost, a transaction status check follows. */
+    /**
+     * Handles a producer's request to commit or roll back a transaction. The producer does not wait for the response.
+     * If the request is lost, the broker later asks for the outcome with a transaction status check.
+     */
     void end(RemotingRequest request) {
         int decision = (int) request.number("commitOrRollback");
         if (decision != COMMIT && decision != ROLL_BACK) {
@@ -84,16 +95,19 @@ public final class EndTransactionHandler {
         });
     }
 
-    /** Whether a name server relays the signature of this request to a broker. */
+    /**
+     * Returns whether this is a transaction commit or rollback that is small enough for a name server to forward its
+     * signature to a broker.
+     */
     static boolean isRelayedWithSignature(RemotingFrame frame) {
         return RequestCode.END_TRANSACTION.matches(frame)
                 && frame.heldBytes() + frame.body().size() <= RELAYED_BYTES_MAX;
     }
 
     /**
-     * Returns a pattern that finds the fields bname, commitLogOffset and commitOrRollback, with these values, in a
-     * request's signed bytes. The three values are adjacent, because clients sign the values in the order of the field
-     * names.
+     * Returns a pattern that matches the signed bytes of a request that ends the given transaction with the given
+     * outcome. It looks for the values of the fields bname, commitLogOffset and commitOrRollback. These are adjacent,
+     * because clients sign the values sorted by field name.
      */
     static Pattern signedPart(String brokerGroup, long ticket, TransactionResolution outcome) {
         return Pattern.compile(Pattern.quote(brokerGroup) + "(/\\d{1,3})?" + pendingPosition(ticket)

@@ -8,17 +8,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes the frames of one connection, in order, with one flush per event-loop turn. Small frames share a buffer.
+ * Writes the remoting frames of one connection in order, with one flush per event-loop iteration. Small frames share a
+ * buffer.
  *
- * <p>Any thread may call {@link #write}. The lock guards only the list of pending frames: one event-loop task for each
- * frame would cost more than writing the frame.
+ * <p>Any thread may call {@link #write}. Frames are collected in a list under a lock, because one event-loop task for
+ * each frame would cost more than writing the frame.
  */
 final class FrameWriter {
 
     /**
-     * The size of a write buffer. A body of at least this size is written without being copied. Once this many bytes
-     * are pending, they are passed to the channel before the event-loop turn ends, so that Netty's backpressure
-     * accounts for them.
+     * The size of a buffer into which outgoing frames are copied. A frame body of at least this size is written without
+     * being copied. Once this many bytes are queued, they are flushed early, so that Netty's backpressure accounts for
+     * them.
      */
     static final int BUFFER_BYTES = 16 << 10;
 
@@ -35,7 +36,12 @@ final class FrameWriter {
         this.channel = channel;
     }
 
-    /** @param written runs on the connection's thread when the frame is in the socket, or the connection is closed */
+    /**
+     * Queues a frame to be written to the connection.
+     *
+     * @param written runs on the connection's thread when the frame has been written to the socket, or the connection
+     *     is closed
+     */
     void write(RemotingFrame frame, Runnable written) {
         boolean schedule;
         boolean large;
@@ -78,7 +84,10 @@ final class FrameWriter {
         channel.flush();
     }
 
-    /** Writes frames until a buffer is full, and returns the index of the first frame that is left. */
+    /**
+     * Copies frames into one buffer, starting at index {@code first}, until the buffer is full, and writes it to the
+     * channel. Returns the index of the first frame that was not written.
+     */
     private int writeBuffer(List<Pending> frames, int first) {
         ByteBuf buffer = channel.alloc().ioBuffer();
         List<Runnable> written = new ArrayList<>();

@@ -6,8 +6,8 @@ import java.util.Set;
 public final class GoClientQuirks {
 
     /**
-     * The client treats any response to these requests as success. After an error, it would commit past a message that
-     * is not retried, release all of its queues, or report a topic as created or deleted.
+     * The requests for which RocketMQ's Go client treats even an error response as success. Given an error, it would
+     * commit past a message that is never retried, release all of its queues, or report a topic as created or deleted.
      */
     private static final Set<RequestCode> UNCHECKED_REQUESTS = Set.of(
             RequestCode.SEND_BACK, RequestCode.LIST_CONSUMER_IDS, RequestCode.CREATE_TOPIC, RequestCode.DELETE_TOPIC);
@@ -18,7 +18,10 @@ public final class GoClientQuirks {
         return ClientLanguageCodes.name(request.language()).equals("GO");
     }
 
-    /** Returns whether a timeout is the only way to tell the sender that this request has failed. */
+    /**
+     * Returns whether the request comes from a Go client that would treat an error response to it as success. The only
+     * way to report a failure is then to let the request time out.
+     */
     static boolean ignoresResponseCode(RemotingFrame request) {
         return sent(request)
                 && RequestCode.of(request).filter(UNCHECKED_REQUESTS::contains).isPresent();

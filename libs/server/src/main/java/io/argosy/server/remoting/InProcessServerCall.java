@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** An in-process gRPC call on behalf of a remoting client. To its handler it looks like a call from the network. */
 public final class InProcessServerCall extends ServerCall<ByteString, ByteString> {
 
-    /** The timeout of a call without a deadline. */
+    /** The timeout value which means that the call has no deadline. */
     public static final long NO_DEADLINE = 0;
 
     private static final Executor HERE = Runnable::run;
@@ -51,7 +51,11 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
         this.answers = answers;
     }
 
-    /** @param nanos the timeout after which the call is cancelled, or {@link #NO_DEADLINE} */
+    /**
+     * Starts the call by invoking the gRPC method's handler with the given headers.
+     *
+     * @param nanos the timeout after which the call is cancelled, or {@link #NO_DEADLINE}
+     */
     public void start(Metadata headers, long nanos) {
         Context.CancellableContext context = nanos == NO_DEADLINE
                 ? Context.ROOT.withCancellation()
@@ -103,7 +107,7 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
 
     @Override
     public void request(int messages) {
-        // No flow control is needed: a call has one request message, or a few small ones.
+        // An in-process call needs no flow control, because it has only one request message or a few small ones.
     }
 
     @Override

@@ -4,14 +4,18 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 
 /**
- * Reads a header that is too large to buffer, and keeps only the fields that are needed to respond to its frame.
+ * Reads the header of a remoting frame that is too large to buffer, and keeps only the fields that are needed to send
+ * an error response.
  *
- * <p>A binary header begins with these fields. In a JSON header they can follow the large part, so the top-level object
- * is copied without the content of nested objects and long strings.
+ * <p>A binary header begins with these fields. In a JSON header they can come after the oversized data, so the
+ * top-level object is copied without the content of nested objects and long strings.
  */
 final class OversizedHeaderReader {
 
-    /** Code (2), language (1), version (2), opaque (4) and flag (4). */
+    /**
+     * The size of the fixed fields at the start of a binary remoting header, in bytes: code (2), language (1), version
+     * (2), request ID, called opaque (4), and flag (4).
+     */
     private static final int BINARY_FIXED_BYTES = 13;
 
     private static final int KEPT_BYTES_MAX = 1 << 10;
@@ -26,7 +30,11 @@ final class OversizedHeaderReader {
     private boolean escaped;
     private int stringBytes;
 
-    /** @param second the frame's second 32-bit word, which holds the header's format and length */
+    /**
+     * Creates a reader for the header of one frame.
+     *
+     * @param second the frame's second 32-bit word, which holds the header's format and length
+     */
     OversizedHeaderReader(int second) {
         this.second = second;
         this.missingBytes = RemotingFrame.headerBytes(second);
@@ -77,7 +85,8 @@ final class OversizedHeaderReader {
         } else if (++stringBytes <= STRING_BYTES_MAX) {
             keep(next);
         } else if (stringBytes == STRING_BYTES_MAX + 1 && depth <= 1) {
-            // Drop the whole string instead of truncating it, because a cut could split an escape sequence.
+            // Drop an overlong JSON string entirely instead of truncating it, because truncation could split an escape
+            // sequence.
             kept.position(kept.position() - STRING_BYTES_MAX);
         }
         escaped = next == '\\' && !escaped;
@@ -94,7 +103,8 @@ final class OversizedHeaderReader {
     }
 
     /**
-     * Returns the frame without its remark, fields and body.
+     * Returns a frame with only the fixed header fields, such as the request code and request ID. It has no error text,
+     * named fields or body.
      *
      * @throws IllegalArgumentException if the bytes were not a header
      */

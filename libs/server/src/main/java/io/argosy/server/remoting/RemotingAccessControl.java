@@ -8,15 +8,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Identifies the user whose access key signed a frame, and checks the permissions that no gRPC call checks.
- * Thread-safe.
+ * Authenticates the requests of remoting clients by their access key and signature. Also checks the permissions for
+ * requests that are not translated into gRPC calls, which would check them otherwise. Thread-safe.
  */
 public interface RemotingAccessControl {
 
     /**
-     * Returns the implementation for a name server, which knows no users.
+     * Returns the implementation for a name server, which has no user database and leaves all permission checks to
+     * brokers.
      *
-     * @param accessOn whether a broker must be asked if a client may see a topic's route; called on any thread
+     * @param accessOn whether access control is enabled, so that a broker must approve each route lookup; called on any
+     *     thread
      */
     static RemotingAccessControl ofBrokers(BooleanSupplier accessOn) {
         return new RemotingAccessControl() {
@@ -44,17 +46,19 @@ public interface RemotingAccessControl {
     }
 
     /**
-     * Returns the user of the access key if the signature is valid.
+     * Authenticates a request, and returns the user who owns the access key if the signature is valid.
      *
      * @param signature the Base64 form of the HMAC-SHA1 of the signed bytes
-     * @param operator whether to check the key even while access control is off
+     * @param operator whether the request is administrative, so that the key is checked even while access control is
+     *     off
      */
     AuthenticationResult identify(String accessKey, ByteString signed, String signature, boolean operator);
 
     /**
-     * Returns why a client on another machine is not admitted; empty if it is admitted.
+     * Returns the reason to reject a client because it connects from another machine, or empty if the client is
+     * allowed.
      *
-     * @param signed identifies the user in every access mode; called only if the result depends on it
+     * @param signed authenticates the request even if access control is off; called only if the result depends on it
      */
     default Optional<String> remoteRejection(Supplier<AuthenticationResult> signed, ClientConnection connection) {
         return Optional.empty();
@@ -65,13 +69,17 @@ public interface RemotingAccessControl {
         return false;
     }
 
-    /** Returns whether the user may make any request. The name is empty for a client without a valid key. */
+    /**
+     * Returns whether the user is allowed to send requests at all. The user name is empty for a client without a valid
+     * access key.
+     */
     default boolean admits(String user) {
         return true;
     }
 
     /**
-     * Returns whether the user may manage the consumer group. This permission also applies while access control is off.
+     * Returns whether the user may administer the consumer group. This permission is enforced even while access control
+     * is off.
      */
     default boolean mayManage(String user, String group) {
         return false;

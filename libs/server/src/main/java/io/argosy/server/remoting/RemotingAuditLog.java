@@ -1,10 +1,12 @@
 package io.argosy.server.remoting;
 
-/** Records requests of remoting clients in the audit log. Any thread; must not block. */
+/**
+ * Records requests of remoting clients in the audit log. Implementations are called on any thread and must not block.
+ */
 @FunctionalInterface
 public interface RemotingAuditLog {
 
-    /** For servers that have no audit log. */
+    /** An implementation that discards all events, for servers that have no audit log. */
     RemotingAuditLog NONE = event -> {};
 
     /** The kind under which the audit log lists an event. */
@@ -17,7 +19,7 @@ public interface RemotingAuditLog {
     /**
      * The audit event of one request.
      *
-     * @param user for a failed login, the access key that the client sent
+     * @param user the authenticated user or, for a failed login, the access key that the client sent
      * @param address the address of the client, as {@code host:port}
      * @param resource the affected resource, such as {@code topic:orders}; may be empty
      * @param details further information, such as the reason for a rejection; may be empty

@@ -1,16 +1,25 @@
 package io.argosy.server.remoting;
 
-/** The state that a server keeps for the client of one remoting connection. A name server keeps none. Any thread. */
+/**
+ * The state that a broker keeps for the client of one remoting connection. A name server keeps no such state. The
+ * methods may be called on any thread.
+ */
 @FunctionalInterface
 public interface RemotingClientState {
 
     /** The prefix that distinguishes a producer group from a consumer group of the same name. */
     String PRODUCER = "producer:";
 
-    /** Returns the client ID under which the connection makes calls for one of its producer or consumer groups. */
+    /**
+     * Returns the client ID to use in the in-process gRPC calls that the server makes on behalf of one of this client's
+     * producer or consumer groups.
+     */
     String clientId(String group);
 
-    /** Returns whether the client has registered a group, so that its connection is in use even without requests. */
+    /**
+     * Returns whether the client has registered a producer or consumer group. Its connection then counts as in use even
+     * while it has no requests in flight.
+     */
     default boolean hasSessions() {
         return false;
     }

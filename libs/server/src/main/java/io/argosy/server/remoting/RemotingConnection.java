@@ -34,9 +34,10 @@ import org.slf4j.LoggerFactory;
 /**
  * The Netty handler of one remoting connection: it decodes request frames and writes response frames.
  *
- * <p>The port's gRPC server still treats the connection as a silent gRPC connection. After two minutes it writes its
- * own closing frames, which this handler drops. When the port stops, it closes the connection, which this handler
- * delays until the pending responses are written.
+ * <p>The port is shared with a gRPC server, which still regards this connection as a gRPC connection that has sent
+ * nothing. After two minutes, the gRPC server writes HTTP/2 closing frames, which this handler drops. When the gRPC
+ * server stops, it closes the connection, and this handler delays the close until the outstanding responses are
+ * written.
  */
 public final class RemotingConnection extends ByteToMessageDecoder
         implements ChannelOutboundHandler, NonGrpcProtocol.Handler {
@@ -46,13 +47,19 @@ public final class RemotingConnection extends ByteToMessageDecoder
     /** The idle time after which the connection is closed. Clients send a heartbeat every 30 s. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(120);
 
-    /** How long pending responses may take when the port closes. */
+    /**
+     * How long a connection stays open during a graceful close, so that the responses to its requests in flight can
+     * still be written.
+     */
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** The time after which a client that does not read is disconnected. */
+    /** How long a client may fail to read its responses, or take to send a large frame, before it is disconnected. */
     private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** How long a large request may wait for memory. Clients wait for 3 s. */
+    /**
+     * How long a large request may wait for memory before it is rejected. This is shorter than the clients' request
+     * timeout of 3 s.
+     */
     private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** How long the client may take to respond to a request of this server. */
@@ -60,7 +67,10 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     private static final int HEADER_BYTES_MAX = 64 << 10;
 
-    /** The maximum memory of the connection's unanswered requests; enough for the pulls of about 5,000 queues. */
+    /**
+     * The maximum memory that one connection's unanswered requests may use. It is enough for one waiting pull request
+     * for each of about 5,000 queues.
+     */
     private static final long HELD_BYTES_MAX = 4 << 20;
 
     private static final String ONLY_BROKERS =
@@ -71,12 +81,17 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private final Optional<String> rejection;
     private final RemotingClientState state;
 
-    /** Calls in flight, which are cancelled when the connection closes. */
+    /**
+     * The in-process gRPC calls that are running on behalf of this connection's requests. They are cancelled when the
+     * connection closes.
+     */
     final Set<InProcessServerCall> calls = ConcurrentHashMap.newKeySet();
-    /** Requests of this server that the client has not answered. */
+    /** The response callbacks of the requests that this server has sent to the client, by request ID. */
     private final Map<Integer, Consumer<RemotingFrame>> awaitingResponse = new ConcurrentHashMap<>();
 
-    /** The actions that respond to long-polling requests when the port closes. */
+    /**
+     * The actions that answer this connection's long-polling requests early when the connection is closed gracefully.
+     */
     private final Set<Runnable> closeActions = ConcurrentHashMap.newKeySet();
 
     private final AtomicInteger opaques = new AtomicInteger();
@@ -89,9 +104,12 @@ public final class RemotingConnection extends ByteToMessageDecoder
     // These fields are used on the connection's thread.
     private long lastFrameNanos;
     private long grantedBytes;
-    /** The memory budget that the partly received frame is charged to. */
+    /** The memory limit within which memory is reserved for the large frame that is currently arriving. */
     private Optional<ByteBudget> frameMemory = Optional.empty();
-    /** The user of the last frame with a valid key; empty before the first one. */
+    /**
+     * The user who signed the connection's most recent request with a valid access key, or empty if there has been no
+     * such request.
+     */
     private volatile String verifiedUser = "";
 
     private boolean awaitsMemory;
@@ -100,10 +118,13 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private int rejectedCode;
     private String rejectedWhy = "";
     private long skippedBytes;
-    /** Present while a header that is too large is being skipped. */
+    /** The reader that is skipping an oversized frame header, or empty if no such header is arriving. */
     private Optional<OversizedHeaderReader> oversized = Optional.empty();
 
-    /** Present once the port has begun to close the connection. Other threads read it too. */
+    /**
+     * The promise of the graceful close, once the server has begun to close this connection. Volatile because other
+     * threads read it too.
+     */
     private volatile Optional<ChannelPromise> closing = Optional.empty();
 
     RemotingConnection(RemotingDispatcher clients, ClientConnection connection, Optional<String> rejection) {
@@ -130,7 +151,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         return state;
     }
 
-    /** Returns the client ID of a connection whose client has not sent its name. */
+    /** Returns a client ID derived from the client's address, for a client that has not sent its own ID. */
     public String anonymousClientId() {
         return "classic-" + connection.address();
     }
@@ -139,14 +160,14 @@ public final class RemotingConnection extends ByteToMessageDecoder
         return clients;
     }
 
-    // ---- frames in ----
+    // ---- Reading frames from the client ----
 
     @Override
     public void handlerAdded(ChannelHandlerContext added) {
         context = added;
         writer = Optional.of(new FrameWriter(added));
-        // Set SO_LINGER to 0, so that clients get a TCP reset if this process dies. After a normal close, clients up to
-        // 4.9.8 would keep waiting for 30 s.
+        // Set SO_LINGER to 0, so that clients get a TCP reset if this process dies. After a normal TCP close, RocketMQ
+        // clients up to 4.9.8 would keep waiting for responses for 30 s.
         setLinger(0);
         lastFrameNanos = System.nanoTime();
         checkIdle(IDLE_NANOS);
@@ -238,8 +259,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     /**
-     * Does not call the superclass, which requests another read whenever no message was passed down the pipeline. This
-     * handler never passes one on, so {@link #readIfPossible} could never pause reading.
+     * Overrides Netty's decoder so that reading can be paused. The superclass requests another read whenever no message
+     * was passed down the pipeline. This handler never passes one on, so that would defeat {@link #readIfPossible}.
      */
     @Override
     public void channelReadComplete(ChannelHandlerContext channel) {
@@ -277,7 +298,10 @@ public final class RemotingConnection extends ByteToMessageDecoder
         }
     }
 
-    /** Returns whether the frame can be read or rejected now. A large frame has to wait for memory. */
+    /**
+     * Reserves memory for a large incoming frame, or marks the frame for rejection. Returns false if reading must pause
+     * until memory is available.
+     */
     private boolean admit(long frameBytes) {
         if (frameBytes <= ByteBudget.SMALL_BYTES_MAX || grantedBytes > 0) {
             return true;
@@ -316,7 +340,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         return false;
     }
 
-    /** Records the user of a frame with a valid key. On the connection's thread. */
+    /** Records the user who signed a request with a valid access key. Runs on the connection's thread. */
     void verified(String user) {
         verifiedUser = user;
     }
@@ -326,14 +350,17 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     /**
-     * Returns whether no user is known for the arriving frame. Its signature covers the body, so only earlier frames
-     * can identify the user.
+     * Returns whether access control is on and no user is known yet for this connection. A frame that is still arriving
+     * cannot identify the user, because its signature also covers its body.
      */
     private boolean isUnauthenticated() {
         return user().isEmpty() && clients.needsKeys();
     }
 
-    /** Records the memory for a large frame. The frame must then arrive soon, because other clients need the memory. */
+    /**
+     * Records that memory is reserved for a large incoming frame. Closes the connection if the frame does not arrive in
+     * time, because other clients need that memory.
+     */
     private void granted(long frameBytes) {
         grantedBytes = frameBytes;
         int before = frames.get();
@@ -410,7 +437,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         return request;
     }
 
-    // ---- frames out ----
+    // ---- Writing frames to the client ----
 
     void answer(RemotingRequest request, RemotingFrame answer) {
         if (request.frame.isOneWay()) {
@@ -465,7 +492,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     /**
-     * Flushes before the connection closes. From another thread, the close is queued behind the scheduled flush anyway.
+     * Flushes the queued frames before the connection is closed. This is needed only on the event loop: a close from
+     * another thread is queued behind the flush that is already scheduled.
      */
     private void flushPending() {
         if (context().executor().inEventLoop()) {
@@ -486,7 +514,10 @@ public final class RemotingConnection extends ByteToMessageDecoder
         }
     }
 
-    /** Stops reading while the client does not read its responses, or a frame waits for memory. */
+    /**
+     * Pauses reading from the socket while the client is not reading its responses or an incoming frame is waiting for
+     * memory, and resumes reading otherwise.
+     */
     private void readIfPossible() {
         var channel = context().channel();
         channel.config().setAutoRead(!awaitsMemory && channel.isWritable());
@@ -497,12 +528,18 @@ public final class RemotingConnection extends ByteToMessageDecoder
         return context().channel().isWritable() && !answerMemory().isFull();
     }
 
-    /** Returns the part of the response memory that this connection's user may use. Callable from any thread. */
+    /**
+     * Returns the object through which this connection's user reserves memory for responses, within the server-wide
+     * limit. May be called on any thread.
+     */
     public ByteBudget answerMemory() {
         return connection.limits().responses().of(user());
     }
 
-    /** Writes a request of this server, and charges it to the response memory until the client has read it. */
+    /**
+     * Writes a request from this server to the client. The request's body counts against the memory limit for responses
+     * until it has been written to the socket.
+     */
     private void writeCounted(RemotingFrame frame) {
         ByteBudget answers = answerMemory();
         int bytes = frame.body().size();
@@ -510,22 +547,25 @@ public final class RemotingConnection extends ByteToMessageDecoder
         write(frame, () -> answers.release(bytes));
     }
 
-    // ---- calls ----
+    // ---- In-process gRPC calls on behalf of the client ----
 
-    /** Creates an in-process call, which the caller must start. */
+    /** Creates an in-process gRPC call on behalf of this connection's client. The caller must start it. */
     public InProcessServerCall newCall(MethodDescriptor<?, ?> method, InProcessServerCall.ResponseListener answers) {
         var attributes = connection.attributes(context().channel().remoteAddress());
         return new InProcessServerCall(
                 clients.method(method), attributes, context().executor(), answers);
     }
 
-    /** Returns whether the port is stopping. The connection then closes when all requests are answered. */
+    /**
+     * Returns whether the server has begun to close this connection gracefully. The connection closes once all its
+     * requests are answered.
+     */
     public boolean isClosing() {
         return closing.isPresent();
     }
 
     /**
-     * Runs the action when the port begins to close the connection, or immediately if it already has.
+     * Runs the action when the server begins to close this connection gracefully, or immediately if it already has.
      *
      * @return a handle that unregisters the action
      */
@@ -561,7 +601,10 @@ public final class RemotingConnection extends ByteToMessageDecoder
         end();
     }
 
-    /** Closes the connection gracefully, because the port is stopping or needs room for another connection. */
+    /**
+     * Closes the connection once its requests in flight are answered, or after a timeout. Called when the server is
+     * stopping or needs room for another connection.
+     */
     @Override
     public void close(ChannelHandlerContext channel, ChannelPromise promise) {
         closing = Optional.of(promise);
@@ -593,14 +636,17 @@ public final class RemotingConnection extends ByteToMessageDecoder
         return unanswered.get() > 0 || state.hasSessions();
     }
 
-    /** Drops the writes of the gRPC server, which a remoting client would not understand. */
+    /**
+     * Discards the HTTP/2 frames that the gRPC server on the same port writes to this connection, because a remoting
+     * client would not understand them.
+     */
     @Override
     public void write(ChannelHandlerContext channel, Object message, ChannelPromise promise) {
         ReferenceCountUtil.release(message);
         var unused = promise.setSuccess();
     }
 
-    // ---- operations that are passed on unchanged ----
+    // ---- Netty operations that are passed down the pipeline ----
 
     @Override
     public void bind(ChannelHandlerContext channel, SocketAddress address, ChannelPromise promise) {

@@ -24,12 +24,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The remoting protocol on the client port: authenticates each request and dispatches it to the handler of its
- * {@link RequestCode}. A handler runs on the connection's thread, must not block, and may throw {@link RemotingResponseCode.Refused}.
+ * Serves RocketMQ's remoting protocol on the client port: authenticates each request and dispatches it to the handler
+ * of its {@link RequestCode}. A handler runs on the connection's thread, must not block, and may throw
+ * {@code RemotingResponseCode.RejectedException}.
  */
 public final class RemotingDispatcher implements NonGrpcProtocol {
 
-    /** How long a route request is held while the server does not accept clients yet. Clients wait for 3 s. */
+    /**
+     * How long a route request is delayed, instead of being rejected at once, if the broker does not accept remoting
+     * clients yet. This is shorter than the clients' request timeout of 3 s.
+     */
     private static final long OPENING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
@@ -45,11 +49,12 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
             InstantSource clock) {}
 
     /**
-     * The additions of a broker.
+     * The dependencies that the dispatcher has only on a broker, and not on a name server.
      *
-     * @param group the name of its broker group
+     * @param group the name of the broker's group
      * @param operators the admin service, which checks the permissions of its callers
-     * @param closed the reason why clients are not accepted yet, looked up for each request; empty if they are accepted
+     * @param closed supplies, for each request, the reason why remoting clients are not accepted yet, or empty if they
+     *     are accepted
      */
     public record BrokerExtension(
             String group,
@@ -63,7 +68,11 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     private final RequestAuthenticator authenticator;
     private final Map<RequestCode, Consumer<RemotingRequest>> handlers = new EnumMap<>(RequestCode.class);
 
-    /** @param broker empty for a name server */
+    /**
+     * Creates the dispatcher of a broker or a name server.
+     *
+     * @param broker the broker's additional handlers and services, or empty on a name server
+     */
     public RemotingDispatcher(Dependencies dependencies, Optional<BrokerExtension> broker) {
         this.dependencies = dependencies;
         this.broker = broker;
@@ -72,7 +81,8 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         handlers.put(RequestCode.GET_ROUTE, routes::route);
         handlers.put(RequestCode.GET_CLUSTER_INFO, routes::brokers);
         handlers.put(RequestCode.LIST_SYSTEM_TOPICS, RemotingRouteHandler::systemTopics);
-        // Name servers learn of a deleted topic from the brokers.
+        // A request to delete a topic's route succeeds without any effect, because name servers learn of deleted topics
+        // from the brokers.
         handlers.put(RequestCode.DELETE_TOPIC_ROUTE, request -> request.done());
         handlers.put(RequestCode.CHANGE_KEY_VALUE_CONFIG, RemotingRouteHandler::changeKeyValueConfig);
         handlers.put(
@@ -106,8 +116,8 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         if (closed().isPresent()
                 && RequestCode.GET_ROUTE.matches(request.frame)
                 && request.frame.body().isEmpty()) {
-            // Delay the route request instead of rejecting it. It is a client's first request, and a new cluster starts
-            // accepting clients within moments.
+            // Delay the route request instead of rejecting it. A route lookup is a client's first request, and a new
+            // cluster starts accepting remoting clients within moments.
             request.connection.later(OPENING_NANOS, () -> dispatchIfOpen(request));
         } else {
             dispatchIfOpen(request);
@@ -162,7 +172,10 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
                         .getMethod(method.getFullMethodName()));
     }
 
-    /** Returns the gRPC headers that identify the client of a request. */
+    /**
+     * Builds the headers for an in-process gRPC call on behalf of a remoting request. They carry the client's ID,
+     * language, version, namespace and user.
+     */
     Metadata headers(RemotingRequest request, String clientId) {
         Metadata headers = new Metadata();
         headers.put(ClientHeaders.CLIENT_ID, clientId);

@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A request or response of the remoting protocol.
+ * A request or response of RocketMQ's remoting protocol.
  *
- * <p>The binary header has this layout: code (2), language (1), version (2), opaque (4), flag (4), remark (4 + n), all
- * fields (4 + n), each as name (2 + n) and value (4 + n).
+ * <p>The binary header has this layout, in bytes: code (2), language (1), version (2), opaque (4), flag (4), remark (4
+ * + n), all fields (4 + n), each as name (2 + n) and value (4 + n).
  *
  * @param binary whether the header is binary instead of JSON; a response has the format of its request
  * @param code the request code or response code
  * @param language the sender's language, as numbered by {@link ClientLanguageCodes}
- * @param version the sender's version, as an ordinal
+ * @param version the number that stands for the sender's RocketMQ version
  * @param opaque the number that matches a response with its request
  * @param remark the error text; empty if there is none
  * @param fields the header fields, which depend on the code
@@ -36,7 +36,10 @@ public record RemotingFrame(
         Map<String, String> fields,
         ByteString body) {
 
-    /** The ordinal of version 5.3.3. Clients do not use newer features with a server that reports a low version. */
+    /**
+     * The version number that this server puts into its frames, which stands for RocketMQ 5.3.3. Clients do not use
+     * newer features with a server that reports a low version.
+     */
     static final int OUR_VERSION = 479;
 
     /** The size of the two numbers that begin a frame: its length and the length of its header. */
@@ -53,7 +56,10 @@ public record RemotingFrame(
     private static final int ONE_WAY = 2;
     private static final int HEADER_LENGTH = 0xff_ffff;
 
-    /** The full names of the one-letter fields of a send or reply, {@code a} first. */
+    /**
+     * The full names of the header fields that compact send and reply requests abbreviate to one letter. Index 0 is the
+     * field {@code a}, index 1 is {@code b}, and so on.
+     */
     private static final List<String> SHORT_NAMES = List.of(
             "producerGroup",
             "topic",
@@ -70,7 +76,10 @@ public record RemotingFrame(
             "batch",
             "bname");
 
-    /** Returns the fields, with the one-letter names of a send or reply replaced by the full names. */
+    /**
+     * Returns the header fields under their full names. Compact send and reply requests abbreviate each name to one
+     * letter, and those names are expanded.
+     */
     Map<String, String> fieldsByFullName() {
         if (!RequestCode.isSend(this) || RequestCode.SEND.matches(this) || RequestCode.REPLY.matches(this)) {
             return fields;
@@ -83,7 +92,7 @@ public record RemotingFrame(
         return named;
     }
 
-    /** Returns the memory that the frame takes while it waits for its response, without the body. */
+    /** Estimates the memory that this request frame uses until it is answered, excluding its body. */
     long heldBytes() {
         long bytes = HELD_BYTES_MIN;
         for (Map.Entry<String, String> field : fields.entrySet()) {
@@ -101,7 +110,10 @@ public record RemotingFrame(
         return new RemotingFrame(binary, result, 0, OUR_VERSION, opaque, RESPONSE, why, results, content);
     }
 
-    /** Returns a copy without the body, and with only the named fields. */
+    /**
+     * Returns a copy of this frame without its body and error text, which keeps only the header fields listed in
+     * {@code names}.
+     */
     RemotingFrame withoutContent(Set<String> names) {
         Map<String, String> kept = new HashMap<>(fields);
         kept.keySet().retainAll(names);
@@ -127,16 +139,17 @@ public record RemotingFrame(
     }
 
     /**
-     * Decodes a frame without its body.
+     * Decodes a frame's header, and returns the frame with an empty body.
      *
-     * @param second the second number of the prefix
+     * @param second the frame's second 32-bit word, which holds the header's format and length
      * @throws IllegalArgumentException if the header is malformed
      */
     public static RemotingFrame decode(int second, ByteBuffer header) {
         int form = second >>> 24;
         try {
             if (isBinary(second)) {
-                // One copy out of the network buffer is cheaper than one for each field.
+                // Copy the whole header out of the network buffer at once, which is cheaper than one copy for each
+                // field.
                 byte[] bytes = new byte[header.remaining()];
                 header.get(bytes);
                 return decodeBinary(ByteBuffer.wrap(bytes));
@@ -180,7 +193,11 @@ public record RemotingFrame(
         return new RemotingFrame(true, code, language, version, opaque, flag, remark, fields, ByteString.EMPTY);
     }
 
-    /** @param in a buffer that wraps a whole array */
+    /**
+     * Reads a UTF-8 string of the given length in bytes.
+     *
+     * @param in a buffer that wraps a whole array
+     */
     @SuppressWarnings("ByteBufferBackingArray")
     private static String text(ByteBuffer in, int length) {
         if (length < 0 || length > in.remaining()) {
@@ -195,7 +212,10 @@ public record RemotingFrame(
         return new RemotingFrame(binary, code, language, version, opaque, flag, remark, fields, content);
     }
 
-    /** Encodes the prefix and the header. The body follows them on the wire. */
+    /**
+     * Encodes everything that precedes the frame's body on the wire: the frame length, the header length and the
+     * header.
+     */
     public byte[] encodeHead() {
         byte[] header = binary ? encodeBinary() : encodeJson().getBytes(UTF_8);
         return ByteBuffer.allocate(PREFIX_BYTES + header.length)

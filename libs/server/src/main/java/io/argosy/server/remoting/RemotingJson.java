@@ -22,7 +22,11 @@ public record RemotingJson(Map<String, Object> members) {
 
     public static final RemotingJson EMPTY = new RemotingJson(Map.of());
 
-    /** @throws IllegalArgumentException if the text is not a JSON object */
+    /**
+     * Parses a JSON object.
+     *
+     * @throws IllegalArgumentException if the text is not a JSON object
+     */
     public static RemotingJson parse(String text) {
         Reader reader = new Reader(text);
         Object value = reader.value(0);
@@ -109,7 +113,7 @@ public record RemotingJson(Map<String, Object> members) {
 
     private static final class Reader {
 
-        /** Stands for JSON's null. All accessors treat it as a missing member. */
+        /** The parsed value of JSON's null. It is an empty list, which all accessors treat like a missing member. */
         private static final Object NOTHING = List.of();
 
         private final String text;
@@ -148,7 +152,8 @@ public record RemotingJson(Map<String, Object> members) {
                 if (!members.isEmpty()) {
                     take(',');
                 }
-                // Keys of some maps are bare numbers, or objects that name a queue.
+                // RocketMQ clients send nonstandard JSON, in which a key may also be an unquoted number or an object
+                // that names a queue.
                 String name = (peek() == '"' ? string() : peek() == '{' ? value(depth + 1) : number()).toString();
                 take(':');
                 members.put(name, value(depth + 1));

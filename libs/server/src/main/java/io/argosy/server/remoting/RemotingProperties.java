@@ -24,7 +24,10 @@ public final class RemotingProperties {
     public static final String PRODUCER_GROUP = "PGROUP";
     public static final String HALF = "TRAN_MSG";
 
-    /** Clients add this property to a half message after it was stored. */
+    /**
+     * The property that a client adds to a transactional message after the broker has stored it. Its presence shows
+     * that the message was sent before.
+     */
     public static final String SENT_BEFORE = "__transactionId__";
 
     public static final String REPLY_TO = "REPLY_TO_CLIENT";
@@ -34,7 +37,10 @@ public final class RemotingProperties {
     public static final String DELAY_MILLIS = "TIMER_DELAY_MS";
     public static final String DELIVER_MILLIS = "TIMER_DELIVER_MS";
 
-    /** On RocketMQ, a timer message with this property cancels the timer message that it names. */
+    /**
+     * The property with which, on Apache RocketMQ, one delayed message cancels another. Its value is the ID of the
+     * message to cancel.
+     */
     public static final String CANCELS = "TIMER_DEL_UNIQKEY";
 
     private static final char BETWEEN = 1;
@@ -60,7 +66,7 @@ public final class RemotingProperties {
         return properties;
     }
 
-    /** Returns the size of {@link #text} in UTF-8. */
+    /** Returns the size in UTF-8 bytes of the properties as {@link #text} encodes them. */
     public static long encodedBytes(Map<String, String> properties) {
         long bytes = 0;
         for (Map.Entry<String, String> property : properties.entrySet()) {

@@ -21,17 +21,23 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A request of a remoting client, from its frame to its response. Any thread may respond to it, once. */
+/**
+ * A request of a remoting client, from the arrival of its frame until its response is written. Any thread may respond
+ * to it, and only the first response is sent.
+ */
 public final class RemotingRequest {
 
     private static final Logger log = LoggerFactory.getLogger(RemotingRequest.class);
 
-    /** The maximum size of a JSON body. A heartbeat has about 300 bytes for each topic of each group. */
+    /**
+     * The maximum size of a request's JSON body. It leaves room for large heartbeats, which take about 300 bytes for
+     * each topic of each consumer group.
+     */
     public static final int TEXT_BYTES_MAX = 512 << 10;
 
     /**
-     * The response that tells the C++ client that an offset query failed, so that it retries in its next rebalance. It
-     * would treat both an error code and a missing response as "no offset".
+     * The response fields that tell RocketMQ's C++ client that a committed-offset query failed, so that it retries in
+     * its next rebalance. That client would take an error code or a timeout to mean that no offset is committed.
      */
     private static final Map<String, String> CPP_OFFSET_QUERY_FAILED = Map.of("offset", "-2");
 
@@ -42,28 +48,38 @@ public final class RemotingRequest {
     public final RemotingConnection connection;
     public final RemotingFrame frame;
 
-    /** The fields of the frame, under their full names. */
+    /** The header fields of the request, with one-letter field names expanded to their full names. */
     public final Map<String, String> fields;
 
-    /** The memory that is charged to the connection until this request has a response. */
+    /**
+     * The estimated memory of this request, which counts against its connection's limit until the response is written.
+     */
     final long heldBytes;
 
     /** The user of the request's access key or of the connection's certificate; empty if there is none. */
     public volatile String user = "";
 
-    /** The time at which the user's key was checked, or its certificate was issued. */
+    /**
+     * The time at which the request's access key was verified or, for a user identified by a client certificate, at
+     * which that certificate was issued.
+     */
     volatile long userSinceMillis;
 
     private final List<Runnable> whenWritten = new ArrayList<>(1);
-    /** Guarded by the list. */
+    /** Whether the response has been written or the connection has closed. Guarded by {@code whenWritten}. */
     private boolean isWritten;
 
     private final AtomicBoolean answered = new AtomicBoolean();
 
-    /** Handles a call that ends without a response. */
+    /**
+     * The action to run if an in-process gRPC call for this request ends without a response. It receives the reason.
+     */
     private volatile Consumer<String> failure = why -> respond(RemotingResponseCode.ERROR, why);
 
-    /** Handles a call that is rejected for its credentials or permissions. */
+    /**
+     * The action to run if an in-process gRPC call for this request is rejected for invalid credentials or missing
+     * permissions. It receives the reason.
+     */
     private volatile Consumer<String> denial = why -> respond(RemotingResponseCode.NO_PERMISSION, why);
 
     private volatile boolean cancelled;
@@ -76,7 +92,7 @@ public final class RemotingRequest {
         this.fields = frame.fieldsByFullName();
     }
 
-    // ---- fields ----
+    // ---- Reading the request's header fields ----
 
     public Optional<String> find(String name) {
         return Optional.ofNullable(fields.get(name));
@@ -126,24 +142,31 @@ public final class RemotingRequest {
         }
     }
 
-    /** Returns the namespace that the client sends separately. 4.x clients put the namespace into the names instead. */
+    /**
+     * Returns the namespace that the client sent in a header field, or an empty string if it sent none. RocketMQ 4.x
+     * clients prefix topic and group names with the namespace instead.
+     */
     public String namespace() {
         return flag(HAS_NAMESPACE) ? textOr(NAMESPACE, "") : "";
     }
 
-    /** Returns the full name of a topic or group of this client. */
+    /** Returns a topic or group name that the client sent, qualified with the client's namespace where one applies. */
     public String full(String name) {
         return connection.clients().namespaces().full(namespace(), name);
     }
 
     /**
-     * Returns the client's namespace if the cluster isolates that namespace from others, and otherwise an empty string.
+     * Returns the client's namespace if the cluster keeps that namespace's topics and groups apart from those of other
+     * namespaces. Otherwise returns an empty string.
      */
     public String isolatedNamespace() {
         return connection.clients().namespaces().isolated(namespace());
     }
 
-    /** Returns the client ID under which this request makes calls for a producer or consumer group. */
+    /**
+     * Returns the client ID to use in the in-process gRPC calls that handle this request for the given producer or
+     * consumer group.
+     */
     public String clientId(String group) {
         return connection.state().clientId(group);
     }
@@ -185,7 +208,8 @@ public final class RemotingRequest {
             return;
         }
         if (RequestCode.GET_COMMITTED_OFFSET.matches(frame) && code != SUCCESS && code != NOT_FOUND) {
-            // Clients up to 4.9.8 treat any error as "no offset", and would skip unread messages.
+            // Do not send an error code. RocketMQ clients up to 4.9.8 take any error to mean that no offset is
+            // committed, and would skip unread messages.
             log.debug(
                     "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
                     textOr("consumerGroup", ""),
@@ -215,7 +239,10 @@ public final class RemotingRequest {
         respond(RemotingResponseCode.of(status), status.getMessage());
     }
 
-    /** Cancels the latest call of this request, because its result is no longer needed. */
+    /**
+     * Cancels the most recent in-process call that was made to handle this request, because its result is no longer
+     * needed.
+     */
     public void cancel() {
         cancelled = true;
         cancellation.run();
@@ -225,7 +252,10 @@ public final class RemotingRequest {
         return cancelled;
     }
 
-    /** Sets the action that cancels the latest call. The action must tolerate being run twice. */
+    /**
+     * Sets the action with which {@code cancel()} stops the work in progress for this request. The action must tolerate
+     * being run twice.
+     */
     public void onCancel(Runnable action) {
         cancellation = action;
         if (cancelled) {
@@ -233,14 +263,17 @@ public final class RemotingRequest {
         }
     }
 
-    /** Fails the request because a call for it got no usable response. */
+    /**
+     * Fails this request with the given reason, because an in-process call that was made to handle it returned no
+     * usable response.
+     */
     public void fail(String why) {
         failure.accept(why);
     }
 
     /**
-     * Returns a copy of this request for background calls, which do not produce its response and may outlive it. The
-     * copy keeps only the data that identifies the client.
+     * Returns a copy of this request on whose behalf background gRPC calls can be made, even after this request is
+     * answered. The copy never sends a response, and keeps only the data that identifies the client.
      */
     public RemotingRequest detached(Consumer<String> failed) {
         RemotingRequest beside = new RemotingRequest(connection, frame.withoutContent(ABOUT_CLIENTS));
@@ -268,14 +301,14 @@ public final class RemotingRequest {
     }
 
     /**
-     * Sets the action that runs, instead of the default error response, if an admin call is rejected for its
-     * credentials or permissions.
+     * Sets the action that replaces the default error response when an admin call made for this request is rejected for
+     * invalid credentials or missing permissions.
      */
     public void onDenied(Consumer<String> action) {
         denial = action;
     }
 
-    // ---- calls ----
+    // ---- In-process gRPC calls that handle the request ----
 
     /** Makes an in-process gRPC call that has one response; see {@link #callStreaming}. */
     public <A> void call(
@@ -290,8 +323,9 @@ public final class RemotingRequest {
     }
 
     /**
-     * Makes an in-process gRPC call on behalf of this request. The call passes the same admission, memory accounting and
-     * routing as one from the network. If it ends without a response, this request {@link #fail fails}.
+     * Makes an in-process gRPC call on behalf of this request. The call goes through the same access checks, memory
+     * limits and routing as a call from the network. If the call ends without a response, this request {@link #fail
+     * fails}.
      *
      * @param answered receives all responses when the call has ended
      */
@@ -346,14 +380,17 @@ public final class RemotingRequest {
     }
 
     /**
-     * Runs the action on the connection's thread, after the callback of the current call has returned. The action may
-     * propose a log entry.
+     * Schedules the action on the connection's thread, so that it runs after the callback of the current in-process
+     * call has returned. The action may safely propose a Raft log entry.
      */
     public void next(Runnable action) {
         connection.later(0, () -> run(action));
     }
 
-    /** Charges the bytes to the response memory until the client has read the response. */
+    /**
+     * Counts the given bytes against the server's memory limit for responses until this request's response has been
+     * written to the client.
+     */
     public void charge(long bytes) {
         ByteBudget answers = connection.answerMemory();
         answers.forceTake(bytes);

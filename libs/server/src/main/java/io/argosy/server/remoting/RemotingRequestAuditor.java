@@ -11,16 +11,25 @@ import io.argosy.server.remoting.RemotingResponseCode.RejectedException;
 public record RemotingRequestAuditor(RemotingAuditLog audit) {
 
     /**
-     * The maximum length of a recorded text. A client chooses the names in its request, and a header can have 64 KiB.
+     * The length at which each text in an audit event is truncated. Without it, a client could write names of up to 64
+     * KiB, the size of a request header, into the audit log.
      */
     private static final int CHARS_MAX = 300;
 
-    /** @param topic the full name of the topic */
+    /**
+     * Records that the request's user read messages from a topic.
+     *
+     * @param topic the topic name, including its namespace
+     */
     public void read(RemotingRequest request, String topic) {
         record(Kind.READ, request.user, request, "read messages", "topic:" + topic, "");
     }
 
-    /** @param topic the full name of the topic */
+    /**
+     * Records that the request's user had messages of a topic redelivered to a consumer group.
+     *
+     * @param topic the topic name, including its namespace
+     */
     public void redelivered(RemotingRequest request, String topic, String group) {
         record(Kind.READ, request.user, request, "redeliver messages to group " + group, "topic:" + topic, "");
     }
@@ -35,7 +44,10 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
         record(Kind.FAILED_LOGIN, accessKey, request, "log in", "", why);
     }
 
-    /** The audit log attributes an event without a user to the cluster secret, so such requests are left out. */
+    /**
+     * Writes an audit event, unless the request has no user. The audit log would wrongly show an event without a user
+     * as the action of someone who holds the cluster secret.
+     */
     private void record(
             Kind kind, String user, RemotingRequest request, String action, String resource, String details) {
         if (!user.isEmpty()) {

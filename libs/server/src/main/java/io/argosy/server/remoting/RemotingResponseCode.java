@@ -8,10 +8,13 @@ public final class RemotingResponseCode {
 
     public static final int SUCCESS = 0;
 
-    /** Producers retry a send on another broker after this code. */
+    /** A general failure. A producer that gets this code retries the send on another broker. */
     public static final int ERROR = 1;
 
-    /** Java producers before 5.3.0 do not retry a send after this code; see {@link #forProducer}. */
+    /**
+     * The server is overloaded or temporarily unavailable. Java producers before RocketMQ 5.3.0 do not retry a send
+     * after this code, so {@link #forProducer} usually replaces it.
+     */
     public static final int BUSY = 2;
 
     public static final int UNKNOWN_CODE = 3;
@@ -19,15 +22,17 @@ public final class RemotingResponseCode {
     /** The request is invalid. Clients do not retry it. */
     public static final int ILLEGAL = 13;
 
-    /** Producers of all versions retry a send on another broker after this code. */
+    /**
+     * The service is unavailable. Producers of all RocketMQ versions retry the send on another broker after this code.
+     */
     public static final int UNAVAILABLE = 14;
 
     public static final int NO_PERMISSION = 16;
     public static final int NO_TOPIC = 17;
 
     /**
-     * The pull found no new message. After this code and {@link #FILTERED}, clients pull again from the offset in the
-     * response.
+     * A pull request found no new message. After this code, as after {@link #FILTERED}, the consumer pulls again from
+     * the offset in the response.
      */
     public static final int NO_MESSAGE = 19;
 
@@ -49,7 +54,10 @@ public final class RemotingResponseCode {
         return new RejectedException(ILLEGAL, why);
     }
 
-    /** Returns the code for a response to a send. Only an exhausted quota makes a retry on another broker pointless. */
+    /**
+     * Adjusts the response code of a send: BUSY becomes UNAVAILABLE, so that all producer versions retry on another
+     * broker. BUSY is kept if the user's quota is exhausted, because another broker would not help.
+     */
     static int forProducer(int code, String reason) {
         return code == BUSY && !reason.contains(Quota.USED_UP) ? UNAVAILABLE : code;
     }

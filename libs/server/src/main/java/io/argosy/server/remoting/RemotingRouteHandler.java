@@ -23,25 +23,31 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Handles the route requests of remoting clients.
+ * Tells remoting clients which brokers and queues a topic has (its route).
  *
- * <p>Clients retry a failed send immediately only if the route has another broker name. Each replica of a broker group
- * therefore gets its own broker name, and all names lead to the same queues. The first name is for reading and writing,
- * and the others are for writing only. If a replica fails, its name points to a live replica instead of being removed,
- * because applications select queues by their count.
+ * <p>Clients retry a failed send immediately only if the route lists a second broker name. Each replica of a broker
+ * group is therefore listed under its own broker name, and all these names lead to the same queues. The first name is
+ * for reading and writing, and the others are for writing only. If a replica fails, its name points to a live replica
+ * instead of being removed. Removing it would change the queue count, which applications use to select a queue.
  */
 public final class RemotingRouteHandler {
 
     /** The cluster name that clients see. */
     public static final String CLUSTER = "argosy";
 
-    /** The topic to which clients send replies. Replies are not stored. */
+    /** The topic to which clients send their replies in RocketMQ's request-reply pattern. Replies are not stored. */
     public static final String REPLY_TOPIC = CLUSTER + "_REPLY_TOPIC";
 
-    /** {@code createTopic} of a client sends its request to the brokers in the route of this topic. */
+    /**
+     * RocketMQ's placeholder topic for topic creation. A client's {@code createTopic} looks up this topic's route, and
+     * sends its request to the brokers listed there.
+     */
     private static final String CREATE_TOPIC_KEY = "TBW102";
 
-    /** The timeout of the permission check, which is shorter than the client's timeout of 3 s. */
+    /**
+     * The timeout for checking whether a client may see a topic's route. It is shorter than the client's request
+     * timeout of 3 s.
+     */
     private static final Duration TIMEOUT = Duration.ofMillis(2500);
 
     private static final int FIELD_CHARS_MAX = 2000;
@@ -49,7 +55,10 @@ public final class RemotingRouteHandler {
     private static final int READ = 4;
     private static final int WRITE = 2;
 
-    /** The ordinal of 4.9.4, the first version that accepts quoted numeric keys in JSON. */
+    /**
+     * The version number with which a remoting header identifies RocketMQ 4.9.4. That is the first client version that
+     * accepts standard JSON, in which numeric keys are quoted.
+     */
     private static final int STANDARD_JSON = 401;
 
     private final RouteSource source;
@@ -72,9 +81,9 @@ public final class RemotingRouteHandler {
     }
 
     /**
-     * Responds with the brokers of the cluster, to any client. Only live replicas are listed, because tools query each
-     * address. The dashboard looks up every broker name of a route here, but the cluster lists only the first name of
-     * each broker group.
+     * Responds with the list of the cluster's brokers, without a permission check. Only live replicas are listed,
+     * because admin tools query each address. The address table has every broker name that routes use, because
+     * RocketMQ's dashboard looks them up there. The cluster's member list has only one name per broker group.
      */
     void brokers(RemotingRequest request) {
         boolean quoted = isQuoted(request);
@@ -102,9 +111,9 @@ public final class RemotingRouteHandler {
     }
 
     /**
-     * Handles a change of the name server's key-value configuration. The queue counts of an ordered topic are accepted
-     * and ignored: clients need them only if a route omits an unavailable broker, and Argosy's routes always have all
-     * queues. Any other configuration is rejected.
+     * Handles a request to change the key-value configuration of a RocketMQ name server. The entry that lists the queue
+     * counts of an ordered topic is accepted and ignored. Clients need it only if a route omits an unavailable broker,
+     * and Argosy's routes always list all queues. Any other entry is rejected.
      */
     static void changeKeyValueConfig(RemotingRequest request) {
         if (request.text("namespace").equals("ORDER_TOPIC_CONFIG")) {
@@ -115,7 +124,10 @@ public final class RemotingRouteHandler {
         }
     }
 
-    /** Gives the action the readable queue counts by broker name, or rejects the request as {@link #route} would. */
+    /**
+     * Looks up how many readable queues the topic has in each broker group, and passes the counts to the action.
+     * Rejects the request instead if the topic does not exist or the client may not see its route.
+     */
     public void readQueueCounts(RemotingRequest request, String name, Consumer<Map<String, Integer>> action) {
         String topic = request.full(name);
         Runnable count = () -> {
@@ -139,11 +151,11 @@ public final class RemotingRouteHandler {
             return;
         }
         if (request.frame.fields().values().stream().mapToInt(String::length).sum() > FIELD_CHARS_MAX) {
-            // A name server forwards the signed fields to a broker as headers, whose size is limited.
+            // A name server forwards the request's signed fields to a broker in gRPC headers, whose size is limited.
             throw RemotingResponseCode.illegal("the request is too long");
         }
-        // Make a gRPC route query only to check the permission. The route that it returns is not used, because remoting
-        // clients need another format.
+        // Check the client's permission by making a gRPC route query on its behalf. The route in the response is not
+        // used, because remoting clients need another format.
         var query = QueryRouteRequest.newBuilder().setTopic(RemotingRequest.resource(topic));
         request.call(getQueryRouteMethod(), request.clientId(""), query.build(), TIMEOUT, response -> {
             switch (response.getStatus().getCode()) {
@@ -180,8 +192,8 @@ public final class RemotingRouteHandler {
             return singleQueue(source.availableGroups().stream(), Permission.READ_WRITE);
         }
         if (topic.equals(CREATE_TOPIC_KEY)) {
-            // Return a route without usable queues. A producer that gets no route for its own topic falls back to this
-            // topic's route, and would send to its queues.
+            // Give RocketMQ's placeholder topic for topic creation a route without usable queues. A producer that finds
+            // no route for its own topic falls back to this route, and would otherwise send to its queues.
             Stream<BrokerGroup> groups = source.availableGroups().stream();
             return singleQueue(groups.filter(group -> group.autoCreateQueues().isPresent()), Permission.NONE);
         }
@@ -218,7 +230,10 @@ public final class RemotingRouteHandler {
                 + String.join(",", queues) + "]}";
     }
 
-    /** Returns the write-only broker names of a broker group, and the replica of each. */
+    /**
+     * Returns the additional, write-only broker names under which routes list a broker group's other replicas, so that
+     * producers can fail over. Each name maps to a live replica.
+     */
     private static Map<String, Replica> extraNames(BrokerGroup group) {
         Replica first = first(group);
         Map<String, Replica> names = new LinkedHashMap<>();
@@ -231,8 +246,8 @@ public final class RemotingRouteHandler {
     }
 
     /**
-     * Returns whether the replica is live and accepts remoting clients. If no live replica is known to accept them,
-     * every live replica qualifies.
+     * Returns whether routes may direct remoting clients to the replica: it must be live and accept remoting clients.
+     * If no live replica of its group is known to accept them, being live is enough.
      */
     public static boolean isAvailable(BrokerGroup group, Replica replica) {
         return replica.connected()
@@ -240,7 +255,10 @@ public final class RemotingRouteHandler {
                         || group.replicas().stream().noneMatch(each -> each.connected() && each.remoting()));
     }
 
-    /** Returns the leader if it accepts remoting clients, and otherwise another live replica. */
+    /**
+     * Returns the replica that routes list as the broker group's main address: the leader if it is live and accepts
+     * remoting clients, and otherwise another live replica.
+     */
     public static Replica first(BrokerGroup group) {
         return group.replicas().stream()
                 .filter(replica -> isAvailable(group, replica) && group.leader().equals(Optional.of(replica.id())))

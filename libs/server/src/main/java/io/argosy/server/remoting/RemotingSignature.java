@@ -9,7 +9,8 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * The signature of a remoting request. A name server, which knows no users, forwards it to a broker in gRPC headers.
+ * The signature of a remoting request. A name server has no user database and cannot verify a signature, so it forwards
+ * the signature to a broker in gRPC headers.
  *
  * @param signature the Base64 form of the HMAC-SHA1 of the signed bytes
  */
@@ -30,14 +31,20 @@ public record RemotingSignature(String accessKey, byte[] signed, String signatur
         headers.put(ClientHeaders.DATE_TIME, text.encodeToString(signed));
     }
 
-    /** Whether the signed bytes are those of a request that ends this transaction with this outcome. */
+    /**
+     * Returns whether the signed bytes belong to a request that ends the given transaction with the given outcome.
+     * {@code ticket} is the broker's internal ID of the transactional message.
+     */
     public boolean coversEnd(String brokerGroup, long ticket, TransactionResolution outcome) {
         return EndTransactionHandler.signedPart(brokerGroup, ticket, outcome)
                 .matcher(new String(signed, UTF_8))
                 .find();
     }
 
-    /** Returns the signature in the headers; empty if they have no remoting signature. */
+    /**
+     * Returns the remoting signature that a name server forwarded in the gRPC headers, or empty if the headers contain
+     * none.
+     */
     public static Optional<RemotingSignature> of(ClientHeaders headers) {
         String[] parts = headers.authorization().split(" ", -1);
         if (parts.length != 3 || !parts[0].equals(KIND)) {

@@ -17,21 +17,27 @@ import java.util.concurrent.TimeUnit;
 /**
  * Checks the signature of a remoting request and determines its user. Runs on the connection's thread.
  *
- * <p>The response to a wrong secret is delayed. Until it is sent, every other signature on that connection counts as
- * wrong, so a client that does not wait for responses cannot guess faster. Other connections are not affected, so
- * nobody can lock a user out.
+ * <p>To slow down guessing, the response to a request signed with a wrong secret is delayed. During the delay, all
+ * signatures on that connection count as wrong, so a client that does not wait for responses cannot guess faster. Other
+ * connections are not affected, so an attacker cannot lock a user out.
  */
 final class RequestAuthenticator {
 
     private static final String ACCESS_KEY = "AccessKey";
     private static final String SIGNATURE = "Signature";
 
-    /** Java clients up to 4.9.3 send this field of a search, but do not sign it. */
+    /**
+     * A header field of message search requests that RocketMQ's Java clients up to 4.9.3 send but leave out of the
+     * signature.
+     */
     private static final String UNIQUE_KEY_QUERY = "_UNIQUE_KEY_QUERY";
 
     private static final long WRONG_SECRET_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Connections that wait for the response to a wrong secret. */
+    /**
+     * The connections that sent a wrong signature and whose rejection is still being delayed, to slow down the guessing
+     * of secrets.
+     */
     private final Set<RemotingConnection> delayed = ConcurrentHashMap.newKeySet();
 
     private final RemotingAccessControl keys;
@@ -45,9 +51,10 @@ final class RequestAuthenticator {
     }
 
     /**
-     * Sets the user of the request, or rejects the request.
+     * Authenticates the request and sets its user, or else sends a rejection.
      *
-     * @param operatorCode whether the request is an operator request, whose key is checked in every access mode
+     * @param operatorCode whether this is an admin request, whose access key is checked even while access control is
+     *     off
      * @return false if the request was rejected
      */
     boolean authenticate(RemotingRequest request, boolean operatorCode) {
@@ -85,8 +92,8 @@ final class RequestAuthenticator {
         String accessKey = request.textOr(ACCESS_KEY, "");
         audit.failedLogin(request, accessKey, why);
         RemotingConnection connection = request.connection;
-        // Delay the rejection of small requests only. A large request is slow to send anyway, and it would use
-        // unaccounted memory during the delay.
+        // Delay the rejection to slow down the guessing of secrets, but only for small requests. A large request is
+        // slow to send anyway, and during the delay its memory would not count against any limit.
         boolean small = request.frame.body().size() <= ByteBudget.SMALL_BYTES_MAX;
         if (!accessKey.isEmpty() && small && delayed.add(connection)) {
             connection.later(WRONG_SECRET_DELAY_NANOS, () -> {
@@ -107,7 +114,10 @@ final class RequestAuthenticator {
         request.respond(denied.code, denied.why());
     }
 
-    /** Adds the signature of the request, if it has one, to the headers of a call that a broker will check. */
+    /**
+     * Copies the remoting request's signature, if it has one, into the headers of a gRPC call, so that the broker that
+     * receives the call can verify it.
+     */
     static void forwardSignature(RemotingRequest request, Metadata headers) {
         request.find(ACCESS_KEY).ifPresent(accessKey -> {
             byte[] signed = signed(request.frame, SIGNATURE).toByteArray();
@@ -128,14 +138,14 @@ final class RequestAuthenticator {
         }
         AuthenticationResult ofOldClient =
                 keys.identify(accessKey, signed(request.frame, SIGNATURE, UNIQUE_KEY_QUERY), signature, inEveryMode);
-        // Use the second result unless its signature is wrong too, so that a disabled user with an old client is told
-        // the real reason.
+        // Old clients leave one field out of the signature. If the signature matches in that form, use that result even
+        // if it is a rejection, so that a disabled user is told the real reason.
         return ofOldClient.isUnknownKey() ? identity : ofOldClient;
     }
 
     /**
-     * Returns the signed bytes: the values of the fields, in the order of their names, and the body. The request code
-     * and the field names are not signed (ADR 34).
+     * Returns the bytes that a remoting client signs: the values of the header fields, sorted by field name, followed
+     * by the body. The request code and the field names are not signed (ADR 34).
      */
     private static ByteString signed(RemotingFrame frame, String... unsignedFields) {
         Map<String, String> sorted = new TreeMap<>(frame.fields());

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /** The kinds of remoting requests that Argosy supports, with the numbers that identify them in a frame. */
 public enum RequestCode {
-    // Name servers and brokers serve these requests.
+    // Both name servers and brokers serve the requests in this first block.
     GET_ROUTE(105),
     GET_CLUSTER_INFO(106),
     LIST_SYSTEM_TOPICS(304),
@@ -17,7 +17,7 @@ public enum RequestCode {
 
     // Only brokers serve the requests below.
     SEND(10),
-    /** A send whose field names are single letters. */
+    /** A send request whose header field names are abbreviated to single letters. */
     SEND_SHORT(310),
     SEND_BATCH(320),
     REPLY(324),
@@ -30,7 +30,7 @@ public enum RequestCode {
     UNLOCK_QUEUES(42),
     CHECK_FILTER(46),
     PULL(11, 361),
-    /** A consumer returns a message that it failed to process. */
+    /** A consumer's request to have a message redelivered later, because it failed to process the message. */
     SEND_BACK(36),
     GET_COMMITTED_OFFSET(14),
     COMMIT_OFFSET(15),
@@ -93,12 +93,15 @@ public enum RequestCode {
         return BY_NUMBER.get(frame.code()) == this;
     }
 
-    /** Returns whether the request comes from an admin tool. Its access key is checked in every access mode. */
+    /**
+     * Returns whether this kind of request comes from admin tools. The access key of such a request is checked even
+     * while access control is off.
+     */
     boolean isAdmin() {
         return compareTo(LIST_TOPICS) >= 0;
     }
 
-    /** Returns whether the frame carries messages of a producer. */
+    /** Returns whether the frame is one of the requests with which a producer sends messages or replies. */
     static boolean isSend(RemotingFrame frame) {
         return of(frame)
                 .filter(code -> code.compareTo(SEND) >= 0 && code.compareTo(REPLY_SHORT) <= 0)

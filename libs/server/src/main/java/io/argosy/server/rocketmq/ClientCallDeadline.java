@@ -21,14 +21,16 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
     private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * The fraction of the client's timeout (1 divided by this number) that is reserved for sending the response.
-     * Sending is slower when many calls end at the same time.
+     * The client's timeout divided by this number is the time reserved for sending the response before the deadline.
+     * The margin is generous because sending is slower when many calls end at the same time.
      */
     private static final int ANSWER_PARTS = 5;
 
     private static final long ANSWER_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Returns the deadline of the starting call, from the current gRPC context. */
+    /**
+     * Returns the deadline of the gRPC call that is currently starting, which is read from the current gRPC context.
+     */
     static ClientCallDeadline now(LongSupplier nanoClock) {
         Deadline deadline = Context.current().getDeadline();
         long leftNanos = deadline == null ? DEFAULT_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);
@@ -37,12 +39,18 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
         return new ClientCallDeadline(deadlineNanos, answerNanos, deadline == null, nanoClock);
     }
 
-    /** Runs the action at the latest time to send a response, or immediately if that time has passed. */
+    /**
+     * Schedules the action for the last moment at which a response can still reach the client before its deadline. Runs
+     * the action immediately if that moment has passed.
+     */
     void beforeDeadline(Runnable action) {
         in(answerNanos - nanoClock.getAsLong()).execute(action);
     }
 
-    /** If the call has no deadline, runs the action once the client has had enough time to read the response. */
+    /**
+     * Schedules the action to run after 30 s if the call has no deadline, to deal with a client that does not read its
+     * response. Does nothing for a call with a deadline, which gRPC ends itself.
+     */
     void whenReadTooSlowly(Runnable action) {
         if (endless) {
             in(DEFAULT_NANOS).execute(action);

@@ -41,8 +41,11 @@ public final class ClientGrpcServiceFactory {
     private final LongSupplier nanoClock;
 
     /**
+     * Creates a factory for a server that authenticates all RPC methods in the same way.
+     *
      * @param admissions authenticates the headers of a call; called on any thread
-     * @param namespaces supplies the isolated namespaces; called on any thread
+     * @param namespaces supplies the namespaces whose topics and consumer groups are kept apart from all others; called
+     *     on any thread
      */
     public ClientGrpcServiceFactory(
             Function<ClientHeaders, HeaderAuthResult> admissions,
@@ -76,10 +79,11 @@ public final class ClientGrpcServiceFactory {
     }
 
     /**
-     * Builds a service whose methods are {@link ClientRpcMethod}s.
+     * Builds a gRPC service whose {@link ClientRpcMethod}s pass their unparsed requests to one handler.
      *
-     * @param calls handles each call on a network thread. It never gets a request larger than
-     *     {@link ClientListenerFactory#REQUEST_BYTES_MAX}, or one without a client ID other than a Heartbeat
+     * @param calls handles each call on a network thread. Requests larger than
+     *     {@link ClientListenerFactory#REQUEST_BYTES_MAX} are rejected before they reach it. So are requests without a
+     *     client ID, except for heartbeats
      */
     public ServerServiceDefinition service(BindableService methods, Consumer<IncomingCall> calls) {
         return service(methods, calls, Map.of());
@@ -108,7 +112,8 @@ public final class ClientGrpcServiceFactory {
         HeaderAuthResult admission = admissions.apply(method, headers);
         var incoming = new IncomingCall(call, method, headers, admission, ClientCallDeadline.now(nanoClock), clock);
         incoming.opened();
-        // Request two messages in order to detect a second one, which is an error.
+        // The call must have exactly one request message. Ask gRPC for two, so that an extra message is detected and
+        // rejected.
         call.request(2);
         return new RequestListener(incoming, calls);
     }
@@ -163,7 +168,8 @@ public final class ClientGrpcServiceFactory {
         @Override
         public void onHalfClose() {
             ByteString complete = request;
-            // Release the request, because gRPC keeps this listener until the client has read the response.
+            // Drop the reference to the request bytes, because gRPC keeps this listener until the client has read the
+            // response.
             request = ByteString.EMPTY;
             if (messages == 1) {
                 dispatch(call, calls, complete);

@@ -25,24 +25,30 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A client call, with its request and responses as raw bytes. Any thread can send responses; those sent after the call
- * has ended are dropped.
+ * A client's gRPC call, with its request and responses as raw bytes. Any thread can send responses; those sent after
+ * the call has ended are dropped.
  *
- * <p>The call charges the request to the client memory budget until the call ends, and the responses until the client
- * has read them.
+ * <p>The request counts against the server's request memory limit until the call ends. The responses count against the
+ * response memory limit until the client has read them.
  */
 public final class IncomingCall implements RequestSizeListener {
 
     /** The estimated memory of a call, excluding its request. */
     private static final int OVERHEAD_BYTES = 512;
 
-    /** The memory of an open stream, which a call is charged for while its request is incomplete. */
+    /**
+     * The estimated memory of an open HTTP/2 stream. It counts against the caller's memory limit while the call's
+     * request is still arriving.
+     */
     private static final int STREAM_BYTES = UnreadResponseCounter.STREAM_BYTES;
 
-    /** The time limit for receiving a large request on a server that cannot verify the caller. */
+    /**
+     * The time limit for receiving a large request on a server that cannot verify the caller's access key, such as a
+     * name server.
+     */
     private static final Duration UNVERIFIED_LARGE_REQUEST_MAX = Duration.ofSeconds(30);
 
-    /** Responses up to this total size are not charged to the memory budget. */
+    /** The total size up to which a call's responses do not count against the server's response memory limit. */
     private static final int UNCOUNTED_BYTES_MAX = 4 << 10;
 
     private final ServerCall<ByteString, ByteString> call;
@@ -57,7 +63,8 @@ public final class IncomingCall implements RequestSizeListener {
     private ByteString request = ByteString.EMPTY;
     private String namespace = "";
     /**
-     * Cancels the timeout that aborts the call if its request arrives too slowly. Used only on the connection's thread.
+     * The action that cancels the time limit for receiving this call's request, or empty if no such limit was set. Used
+     * only on the connection's thread.
      */
     private Optional<Runnable> endProbation = Optional.empty();
 
@@ -65,7 +72,10 @@ public final class IncomingCall implements RequestSizeListener {
     private List<Runnable> whenCancelled = List.of();
     private List<Runnable> whenReady = List.of();
     private List<Runnable> whenRead = List.of();
-    /** The budget that the request is charged to. It changes only while nothing is reserved. */
+    /**
+     * The memory limit against which this call's request counts. It is replaced only while the call has no memory
+     * reserved.
+     */
     private volatile ByteBudget requests;
 
     private boolean admitted;
@@ -116,7 +126,9 @@ public final class IncomingCall implements RequestSizeListener {
         return admission.identity();
     }
 
-    /** Returns the part of the response memory that this caller may use. */
+    /**
+     * Returns the object through which this call's user reserves memory for responses, within the server-wide limit.
+     */
     public ByteBudget responseMemory() {
         return answers;
     }
@@ -130,20 +142,26 @@ public final class IncomingCall implements RequestSizeListener {
         return time.deadlineNanos();
     }
 
-    /** Returns the request with namespace-qualified topic and consumer group names. Messages in it are unchanged. */
+    /**
+     * Returns the request bytes, in which topic and consumer group names are qualified with the client's namespace.
+     * Published messages inside the request are left unchanged.
+     */
     public ByteString request() {
         return request;
     }
 
-    /** Returns the client's isolated namespace, or an empty string if it has none. */
+    /**
+     * Returns the client's namespace if the cluster keeps that namespace's topics and groups apart from all others.
+     * Otherwise returns an empty string.
+     */
     public String namespace() {
         return namespace;
     }
 
     /**
-     * Qualifies the names in the accepted request with the client's namespace.
+     * Qualifies the topic and consumer group names in the request with the client's namespace.
      *
-     * @return false if the call was rejected because it uses several namespaces
+     * @return false if the call was rejected because its request names more than one namespace
      */
     boolean qualifyNames(Namespaces namespaces) {
         Qualified<ByteString> named = RequestNamespaceResolver.in(method, request, headers.namespace(), namespaces);
@@ -156,7 +174,10 @@ public final class IncomingCall implements RequestSizeListener {
         return true;
     }
 
-    /** Called when the headers have arrived. */
+    /**
+     * Starts memory accounting for the call, once its headers have arrived. Fails the call if its connection already
+     * has too many unread responses.
+     */
     void opened() {
         if (admission.rejection().isEmpty()) {
             connection.allowDecompression(admission.identity().user());
@@ -169,8 +190,9 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /**
-     * Charges a partly received request to the memory budget. If the budget is full, the request must instead arrive
-     * within a time limit. It is not rejected yet, because some error responses must echo parts of the request.
+     * Reserves memory for a partly received request. If the caller is unauthenticated or no memory is free, sets a time
+     * limit for the request to arrive instead. The call is not rejected at this point, because some error responses
+     * must echo parts of the request.
      */
     private void chargeIncomplete(long bytes) {
         if (endProbation.isEmpty() && (admission.unauthenticated() || !count(bytes))) {
@@ -179,7 +201,10 @@ public final class IncomingCall implements RequestSizeListener {
         }
     }
 
-    /** Reserves memory for the request. A large request waits for it until shortly before the client's deadline. */
+    /**
+     * Reserves memory for the request once its size is known. A large request waits for free memory until shortly
+     * before the client's deadline, and is then rejected.
+     */
     @Override
     public void announced(int sizeBytes, Runnable letIn) {
         if (sizeBytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX) {
@@ -189,8 +214,8 @@ public final class IncomingCall implements RequestSizeListener {
         } else if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
         } else if (count(0)) {
-            // Cancel the arrival timeout. The call now waits for memory in a bounded queue, which limits the number of
-            // such streams.
+            // Cancel the time limit for receiving the request. It is no longer needed, because the call now waits for
+            // memory in a bounded queue, which limits the number of such calls.
             endProbation.ifPresent(Runnable::run);
             if (admission.unauthenticated()) {
                 requests = connection.limits().unauthenticatedRequests();
@@ -238,8 +263,8 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /**
-     * Charges the decompressed size of a request that was announced with its compressed size. The request is buffered
-     * until the client half-closes the call.
+     * Increases the call's memory reservation to the request's decompressed size, because only its compressed size was
+     * known before. The request stays in memory until the client half-closes the call.
      *
      * @return false if the call has ended and the request must be discarded
      */
@@ -266,9 +291,9 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /**
-     * Stores the complete request and charges its memory, before the call is handled.
+     * Stores the completely received request and reserves memory for it, before the call is passed to its handler.
      *
-     * @return false if the call has ended
+     * @return false if the call was rejected or has already ended
      */
     boolean accept(ByteString bytes) {
         endProbation.ifPresent(Runnable::run);
@@ -291,7 +316,10 @@ public final class IncomingCall implements RequestSizeListener {
         return ended;
     }
 
-    /** Changes the call's charge to the given size; returns false if an increase does not fit or the call has ended. */
+    /**
+     * Changes the memory reserved for this call's request to the given size. Returns false if the additional memory is
+     * not available or the call has ended.
+     */
     private boolean count(long bytes) {
         long more;
         synchronized (this) {
@@ -305,7 +333,7 @@ public final class IncomingCall implements RequestSizeListener {
             requestBytes = bytes;
         }
         if (more < 0) {
-            requests.release(-more); // Release outside the lock, because releasing can admit other calls.
+            requests.release(-more); // Outside the lock, because this can resume other calls.
         }
         return true;
     }
@@ -437,7 +465,8 @@ public final class IncomingCall implements RequestSizeListener {
                 connection.unreadResponses().add();
             }
             call.close(status, new Metadata());
-            // Release the request, because this object may live until the client has read the response.
+            // Drop the reference to the request bytes, because this object may live until the client has read the
+            // response.
             request = ByteString.EMPTY;
         }
         requests.release(bytes);
@@ -461,7 +490,7 @@ public final class IncomingCall implements RequestSizeListener {
         requests.release(bytes);
     }
 
-    /** Resets the stream, which discards the unread responses. */
+    /** Resets the call's HTTP/2 stream, which discards any responses that the client has not read. */
     void resetStream() {
         connection.reset(stream);
     }

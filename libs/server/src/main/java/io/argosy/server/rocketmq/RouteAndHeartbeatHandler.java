@@ -30,21 +30,29 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Handles the RPCs that any replica or name server can serve without a leader: routes, assignments, heartbeats and
- * client termination.
+ * Handles the RPCs that any replica or name server can serve without a leader: topic routes, queue assignments,
+ * heartbeats and client termination notices.
  */
 public final class RouteAndHeartbeatHandler {
 
     private final RouteEncoder routes;
     private final TelemetryStreamHandler telemetry;
 
-    /** @param telemetry is notified of client heartbeats and terminations */
+    /**
+     * Creates the handler.
+     *
+     * @param telemetry the client session handler, which checks permissions and is notified of client heartbeats and
+     *     terminations
+     */
     public RouteAndHeartbeatHandler(RouteEncoder routes, TelemetryStreamHandler telemetry) {
         this.routes = routes;
         this.telemetry = telemetry;
     }
 
-    /** Handles the call and returns true, or does nothing and returns false if the method is not served locally. */
+    /**
+     * Handles the call and returns true if it is a route, assignment, heartbeat or termination request. Returns false
+     * for any other RPC method.
+     */
     public boolean answer(IncomingCall call) {
         ClientRpcMethod method = call.method();
         try {
@@ -92,9 +100,9 @@ public final class RouteAndHeartbeatHandler {
     }
 
     /**
-     * Returns a route that points back to the queried endpoints, for a Python client that lacks permission. That client
-     * hides the reason for a failed route lookup from its application, but does report the rejection of its next
-     * request.
+     * Builds a placeholder route for a Python client that lacks permission for the topic. The route points back to the
+     * endpoints that the client queried, so that its next request is rejected instead. The Python client reports that
+     * rejection to its application, but would hide the reason for a failed route lookup.
      */
     private static QueryRouteResponse routeBack(QueryRouteRequest request, String namespace) {
         Resource topic = request.getTopic();
@@ -132,7 +140,10 @@ public final class RouteAndHeartbeatHandler {
         }
     }
 
-    /** Rejects the call if the response memory is full. The route of a topic with thousands of queues is large. */
+    /**
+     * Rejects the call and returns true if the caller's memory limit for responses is reached. Route lookups need this
+     * check because the response for a topic with thousands of queues is large.
+     */
     private static boolean rejectIfFull(IncomingCall call) {
         if (!call.responseMemory().isFull()) {
             return false;
@@ -156,7 +167,8 @@ public final class RouteAndHeartbeatHandler {
             call.reject(Code.ILLEGAL_CONSUMER_GROUP, groupProblem.get());
             return;
         }
-        // The Go client sends one heartbeat without headers while it recovers a stream.
+        // Accept a heartbeat without a client ID, but do not record it. RocketMQ's Go client sends one such heartbeat
+        // while it recovers a stream.
         if (!call.headers().clientId().isEmpty()) {
             if (rejectIfDenied(call, AccessClaim.ofGroup(consumer ? group : ""))) {
                 return;
@@ -181,7 +193,10 @@ public final class RouteAndHeartbeatHandler {
                         .build());
     }
 
-    /** Rejects the call and returns true if the client lacks permission for the claimed access. */
+    /**
+     * Rejects the call and returns true if the client lacks a permission for the consumer group or topics in
+     * {@code claim}.
+     */
     private boolean rejectIfDenied(IncomingCall call, AccessClaim claim) {
         Optional<Status> problem = telemetry.problem(call.headers(), call.connection(), claim);
         problem.ifPresent(call::respond);

@@ -3,8 +3,8 @@ package io.argosy.server.session;
 import java.util.List;
 
 /**
- * A listener for client heartbeats, settings and termination, by {@link ClientKey}. Called on network threads and must
- * not block.
+ * A listener for the heartbeats, settings and termination of clients. Each client is identified by its
+ * {@link ClientKey}, which combines client ID and user. Called on network threads and must not block.
  */
 public interface ClientActivityListener {
 

@@ -8,7 +8,10 @@ import io.argosy.wire.access.AuthenticationResult;
  */
 public final class ClientKey {
 
-    /** The separator before the user name. A client ID cannot contain it, because headers are ASCII. */
+    /**
+     * The separator between the client ID and the user name in a client key. It is a non-ASCII character, which a
+     * client ID cannot contain because gRPC headers are ASCII.
+     */
     private static final char BEFORE_USER = '\u00a7';
 
     private ClientKey() {}
@@ -17,7 +20,11 @@ public final class ClientKey {
         return of(identity.user(), clientId);
     }
 
-    /** @param user the user name, or empty if unknown */
+    /**
+     * Builds the key that identifies a client, from its user and client ID.
+     *
+     * @param user the user name, or empty if unknown
+     */
     public static String of(String user, String clientId) {
         return user.isEmpty() ? clientId : clientId + BEFORE_USER + user;
     }

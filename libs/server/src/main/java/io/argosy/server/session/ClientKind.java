@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The kinds of client that servers support. The ordinal is the number of the corresponding RocketMQ client type, which
- * reports between replicas and admin responses carry, so the order must not change.
+ * The kinds of client that servers support. The order of the constants must not change, because each ordinal equals the
+ * number of the corresponding RocketMQ client type. Replicas send these numbers to each other and to admin tools.
  */
 public enum ClientKind {
     UNSPECIFIED,
@@ -22,7 +22,7 @@ public enum ClientKind {
     }
 
     /** Returns the number of the RocketMQ client type. */
-    @SuppressWarnings("EnumOrdinal") // ClientKindTest pins the numbers.
+    @SuppressWarnings("EnumOrdinal") // ClientKindTest fails if an ordinal changes.
     public int number() {
         return ordinal();
     }

@@ -21,7 +21,11 @@ public record ClientLibraryInfo(String language, String version, String address,
     /** The maximum length of each stored value, because clients can send arbitrary text. */
     private static final int CHARACTERS_MAX = 100;
 
-    /** @param connection the transport attributes of the call */
+    /**
+     * Extracts a client's language, version and address from one of its calls.
+     *
+     * @param connection the transport attributes of the call
+     */
     static ClientLibraryInfo of(ClientHeaders headers, Attributes connection, String namespace) {
         String version = headers.argosy() ? headers.userAgent().split(" ", 2)[0] : headers.clientVersion();
         String address = !headers.forwarded()

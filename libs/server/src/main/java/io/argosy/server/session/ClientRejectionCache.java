@@ -8,25 +8,32 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Remembers why a client's settings were rejected, so that any replica can return the reason in the response to the
- * client's next QueryRoute call. Many clients report only QueryRoute errors to their application. The reason cannot be
- * recomputed for that call, because the call names no consumer group. Thread-safe.
+ * Remembers why a client's settings were rejected, so that any replica can return the reason from the client's next
+ * route lookup (QueryRoute). Many clients report only route lookup errors to their application. The reason cannot be
+ * recomputed for the lookup, because a lookup names no consumer group. Thread-safe.
  */
 public final class ClientRejectionCache {
 
-    /** The maximum number of remembered clients. The oldest entry is evicted first. */
+    /** The maximum number of clients whose rejection reason is remembered. The oldest entry is evicted first. */
     private static final int MAX = 10_000;
 
-    /** How long a reason is kept at least. A starting client retries immediately. */
+    /**
+     * The minimum time for which the reason for a client's rejection is remembered. A short time is enough, because a
+     * client that is rejected during its startup retries immediately.
+     */
     private static final Duration KEPT = Duration.ofSeconds(10);
 
-    /** Shares a rejection with the other servers that the client may contact next. */
+    /** Sends the reason for a client's rejection to the other servers that the client may contact next. */
     @FunctionalInterface
     public interface PeerNotifier {
 
         PeerNotifier NONE = (client, why, told) -> told.run();
 
-        /** @param told runs on any thread once the other servers have the rejection or have failed to respond */
+        /**
+         * Tells the other servers why the client was rejected.
+         *
+         * @param told runs on any thread once each of those servers has responded or failed to respond
+         */
         void share(String client, Status why, Runnable told);
     }
 
@@ -51,7 +58,7 @@ public final class ClientRejectionCache {
     }
 
     /**
-     * Records a rejection by this server and shares it with the other servers.
+     * Records why this server rejected a client, and sends the reason to the other servers.
      *
      * @param client the {@link ClientKey} of the rejected client
      * @param known runs once the other servers have been notified, after which the client may retry
@@ -61,7 +68,7 @@ public final class ClientRejectionCache {
         others.share(client, why, known);
     }
 
-    /** Records a rejection by this or another server. */
+    /** Records why this or another server rejected a client, without notifying other servers. */
     public void learn(String client, Status why) {
         synchronized (reasons) {
             if (!timed) {
@@ -72,7 +79,10 @@ public final class ClientRejectionCache {
         }
     }
 
-    /** Expires old entries. A single timer serves all entries, so each lives for one to two periods. */
+    /**
+     * Removes the rejection reasons that were recorded before the previous run of this timer. One timer serves all
+     * entries, so each entry lives for one to two timer periods.
+     */
     private void nextRound() {
         synchronized (reasons) {
             reasons.values().removeIf(reason -> reason.round < round);
@@ -84,7 +94,7 @@ public final class ClientRejectionCache {
         }
     }
 
-    /** Removes the entry of a client that has been accepted. */
+    /** Forgets why a client was rejected, because the client has now been accepted. */
     void forget(String client) {
         reasons.remove(client);
     }

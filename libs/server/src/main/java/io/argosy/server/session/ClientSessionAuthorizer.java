@@ -80,8 +80,8 @@ public interface ClientSessionAuthorizer {
     AuthenticationResult identify(ClientHeaders headers);
 
     /**
-     * Returns whether the client is unauthenticated and therefore has no permissions. The server still reads its
-     * settings, in order to send it the reason.
+     * Returns whether the client is unauthenticated and therefore has no permissions. The server still reads such a
+     * client's settings message, so that it can respond with the reason for the rejection.
      */
     default boolean isUnauthenticated(ClientHeaders headers) {
         return false;
@@ -91,14 +91,17 @@ public interface ClientSessionAuthorizer {
     Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim);
 
     /**
-     * Returns the error to send if the client may not look up the topic's route. A lookup does not say whether the
-     * client will read or write.
+     * Returns the error to send if the client may not look up the topic's route. This is a separate check because a
+     * lookup does not say whether the client will publish or consume.
      */
     Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic);
 
     /** Returns the error to send if the connection exceeds its user's connection quota. */
     Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection);
 
-    /** Returns whether access keys are ignored because access control is off, which warrants a warning. */
+    /**
+     * Returns whether access control is off, so that access keys are ignored. The server then logs a warning for each
+     * client that sends a key.
+     */
     boolean ignoresKeys();
 }

@@ -23,11 +23,15 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Validates a client's settings and builds the response, which echoes them with the server-controlled fields filled in.
+ * Validates the settings that a RocketMQ gRPC client sends when it connects, and builds the response. The response
+ * repeats the settings and fills in the values that the server controls, such as the retry policy.
  */
 public final class ClientSettingsNegotiator {
 
-    /** The maximum number of subscriptions per consumer. Its replica and the leader store and scan the list. */
+    /**
+     * The maximum number of subscriptions per consumer. It is limited because both the replica to which the consumer is
+     * connected and the leader store and scan the list.
+     */
     public static final int SUBSCRIPTIONS_MAX = 4096;
 
     /** The maximum total length of one consumer's filter expressions. */
@@ -41,7 +45,11 @@ public final class ClientSettingsNegotiator {
         this(policy, group -> policy);
     }
 
-    /** @param ofGroup returns the policy for a consumer group */
+    /**
+     * Creates an instance whose policy can differ per consumer group.
+     *
+     * @param ofGroup returns the policy for a consumer group
+     */
     public ClientSettingsNegotiator(ClientSettingsPolicy policy, Function<String, ClientSettingsPolicy> ofGroup) {
         this.policy = policy;
         this.ofGroup = ofGroup;
@@ -112,8 +120,8 @@ public final class ClientSettingsNegotiator {
         ClientSettingsPolicy own =
                 ofGroup.apply(sent.getSubscription().getGroup().getName());
         Subscription.Builder subscription = sent.getSubscription().toBuilder()
-                // Never set the FIFO flag, because the broker enforces the order itself. With the flag, a client would
-                // retry a failed message locally and block the other messages that it has received.
+                // Never set the FIFO flag, because the broker enforces message order itself. With the flag, a consumer
+                // would retry a failed message locally and block the other messages that it has received.
                 .setFifo(false)
                 .setReceiveBatchSize(
                         PushBatchSizePolicy.isOfferedTo(client) ? ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
@@ -145,7 +153,10 @@ public final class ClientSettingsNegotiator {
                         + ": divide its subscriptions among several");
     }
 
-    /** Turns off client metrics, which clients would otherwise export over gRPC. */
+    /**
+     * Builds the result for accepted settings. It turns off client metrics, which clients would otherwise export over
+     * gRPC.
+     */
     private static Outcome accepted(Settings.Builder settings) {
         return new Outcome.Accepted(
                 settings.setMetric(Metric.newBuilder().setOn(false)).build());

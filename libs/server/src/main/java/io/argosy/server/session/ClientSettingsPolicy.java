@@ -5,17 +5,18 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The client settings that the server controls.
+ * The settings that the server dictates to RocketMQ gRPC clients.
  *
  * @param bodyBytesMax the maximum message body size, 4 MiB by default; 0 would stop all producers
  * @param sendAttempts the maximum attempts per send, including the first; 3 by default
  * @param sendBackoff the backoff after TOO_MANY_REQUESTS; by default 500 ms, doubling up to 4 s. Together with the time
- *     that the server holds calls, it lets a send survive about 10 s without a leader
- * @param receiveBatchSize the maximum messages per response to a push consumer without large receives; 32 by default
+ *     for which the server lets each call wait for a leader, it lets a send survive about 10 s without one
+ * @param receiveBatchSize the maximum messages per response to a push consumer, unless its client type is offered
+ *     larger batches; 32 by default
  * @param longPolling the long polling timeout of push consumers, in whole seconds; 20 s by default
  * @param deliveryAttempts the maximum delivery attempts to a push consumer before dead-lettering, including the first;
  *     17 by default
- * @param redeliveryDelays the delay after each failed attempt; the last delay applies to all further attempts
+ * @param redeliveryDelays the delay after each failed delivery attempt; the last delay applies to all further attempts
  * @param nodeRedelivery the redelivery backoff for the Node.js client, which supports only exponential backoff
  */
 public record ClientSettingsPolicy(

@@ -14,10 +14,16 @@ import java.util.regex.Pattern;
  */
 final class IgnoredAccessKeyDetector {
 
-    /** The number of reported clients to remember. A client that has been evicted is reported again. */
+    /**
+     * The maximum number of client IDs to remember as already warned about. A client that has been evicted causes
+     * another warning.
+     */
     private static final int CLIENTS_MAX = 10_000;
 
-    /** Matches a nonempty access key. The Python client sends a signature even when it has no key. */
+    /**
+     * Matches an authorization header with a nonempty access key. The header's presence is not enough, because
+     * RocketMQ's Python client sends it even when it has no key.
+     */
     private static final Pattern WITH_KEY = Pattern.compile("Credential=[^,/\\s]");
 
     private final Set<String> named = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
@@ -27,7 +33,10 @@ final class IgnoredAccessKeyDetector {
         }
     }));
 
-    /** Returns whether the client sends an access key and has not been reported yet. */
+    /**
+     * Returns whether to log a warning for this client: it sends an access key, and no warning has been logged for it
+     * yet.
+     */
     boolean shouldWarn(String clientId, Metadata headers) {
         String signed = headers.get(ClientHeaders.AUTHORIZATION);
         return signed != null && WITH_KEY.matcher(signed).find() && named.add(clientId);

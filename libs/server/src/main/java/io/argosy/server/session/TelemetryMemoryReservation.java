@@ -4,8 +4,9 @@ import io.argosy.server.listener.ByteBudget;
 import java.util.stream.Stream;
 
 /**
- * Accounts for the memory of one Telemetry stream and of the topic names that it keeps. The memory counts against the
- * caller's part of the server-wide limit for client sessions.
+ * Reserves memory for one Telemetry stream (the long-lived control stream of a RocketMQ gRPC client) and for the topic
+ * names that the client declares on it. The memory counts against the caller's part of the server-wide limit for client
+ * sessions.
  */
 final class TelemetryMemoryReservation {
 
@@ -16,8 +17,8 @@ final class TelemetryMemoryReservation {
     private static final int NAME_OVERHEAD_BYTES = 64;
 
     /**
-     * A stream that needs at most this much memory is accepted even if other callers have used up the server-wide
-     * limit.
+     * The memory up to which a client's Telemetry stream is accepted even if other callers have used up the server-wide
+     * limit for client sessions.
      */
     private static final int ORDINARY_BYTES_MAX = 8 << 10;
 

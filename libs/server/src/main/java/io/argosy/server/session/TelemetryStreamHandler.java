@@ -39,11 +39,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the Telemetry streams of RocketMQ gRPC clients: responds to their settings and sends them commands. A closed
- * stream does not imply that its client has stopped.
+ * Serves the Telemetry streams of RocketMQ gRPC clients. On this long-lived stream, a client sends its settings, and
+ * the server responds to them and sends commands. A closed stream does not imply that its client has stopped.
  *
- * <p>A client opens one stream per address list, so after a replica fails, it can have two streams to this server. A
- * client reopens a closed stream after one second, so a new stream must not close the old one.
+ * <p>A client opens one stream for each list of server addresses that it knows, so after a replica fails, it can have
+ * two streams to this server. A new stream must not replace the old one, because a client reopens a closed stream after
+ * one second.
  *
  * <p>A stream starts unregistered and gets no commands. It becomes registered when the client's settings are accepted
  * and authorized, and unregistered again if later settings are denied. A stream that stays unregistered is closed after
@@ -55,19 +56,21 @@ public final class TelemetryStreamHandler
     private static final int DEPARTED_MAX = 10_000;
 
     /**
-     * The time after which an unregistered stream is closed. The client then opens a new one, which may be authorized
-     * by then.
+     * The time after which a Telemetry stream is closed if its client's settings have not been accepted. The client
+     * then opens a new stream, and may have the necessary permissions by then.
      */
     static final Duration UNREGISTERED_MAX = Duration.ofSeconds(30);
 
     /**
-     * The maximum number of streams per client. Beyond that, the client is misbehaving and its oldest stream is closed.
+     * The maximum number of Telemetry streams per client. A client that opens more is misbehaving, and its oldest
+     * stream is closed.
      */
     private static final int STREAMS_OF_A_CLIENT_MAX = 8;
 
     /**
-     * How many times the settings response is resent to a Node.js client with several topics. That client ignores a
-     * response that arrives before it has all its routes, and would then receive nothing for minutes.
+     * How many times the response to a client's settings is resent to a Node.js client that uses several topics. That
+     * client ignores the response until it has the routes of all its topics, and without a resend it would receive no
+     * messages for minutes.
      */
     private static final int RESEND_COUNT = 5;
 
@@ -80,15 +83,18 @@ public final class TelemetryStreamHandler
     private final Supplier<Namespaces> namespaces;
     private final ClientRejectionCache rejected;
     private final IgnoredAccessKeyDetector accessKeys = new IgnoredAccessKeyDetector();
-    /** The registered streams by {@link ClientKey}, newest last. No list is empty. */
+    /**
+     * The Telemetry streams whose settings were accepted, by {@link ClientKey}, newest stream last. No list is empty.
+     */
     private final ConcurrentHashMap<String, List<ClientStream>> streams = new ConcurrentHashMap<>();
 
-    /** All open streams, registered or not. */
+    /** All open Telemetry streams, including those whose settings have not been accepted. */
     private final Set<ClientStream> open = ConcurrentHashMap.newKeySet();
 
     /**
-     * The clients that have announced their termination. A Java client that terminates within a second of a stream
-     * failure still opens a new stream, and its {@code close()} blocks until the server ends that stream.
+     * The clients that have announced their termination, whose next Telemetry stream must be closed at once. A RocketMQ
+     * Java client that terminates within a second of a stream failure still opens a new stream, and its {@code close()}
+     * blocks until the server ends that stream.
      */
     private final Set<String> departed = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
         @Override
@@ -108,7 +114,12 @@ public final class TelemetryStreamHandler
                 later);
     }
 
-    /** @param namespaces supplies the isolated namespaces; called on any thread */
+    /**
+     * Creates an instance that authorizes clients and reports their activity, for brokers.
+     *
+     * @param namespaces supplies the namespaces whose topics and consumer groups are kept apart from all others; called
+     *     on any thread
+     */
     public TelemetryStreamHandler(
             ClientSettingsNegotiator answer,
             ClientActivityListener sightings,
@@ -124,7 +135,7 @@ public final class TelemetryStreamHandler
         this.later = later;
     }
 
-    /** The result of offering a command to a client. */
+    /** The result of trying to send a command to a client over its Telemetry stream. */
     public enum OfferResult {
         SENT,
         /** The client has not read earlier commands yet. The caller can retry later. */
@@ -187,22 +198,26 @@ public final class TelemetryStreamHandler
     }
 
     /**
-     * Checks the permissions for a group or topics that a client names outside a Telemetry stream. Returns the error to
-     * send, if any.
+     * Checks a client's permissions for the consumer group or topics that it names in a unary call, such as a
+     * heartbeat, and its user's connection quota. Returns the error to send, or empty if the call is allowed.
      */
     public Optional<io.argosy.proto.v2.Status> problem(
             ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
         return gate.problem(headers, connection, claim).or(() -> connectionProblem(headers, connection));
     }
 
-    /** Checks the user's connection quota, except for forwarded calls, whose connection carries many users' calls. */
+    /**
+     * Returns the error to send if the user's connection quota is exceeded. Calls forwarded by another server are
+     * exempt, because that server's connection carries the calls of many users.
+     */
     private Optional<io.argosy.proto.v2.Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
         return headers.forwarded() ? Optional.empty() : gate.connectionProblem(headers, connection);
     }
 
     /**
-     * Authorizes a route lookup. If the client's settings were recently rejected, returns that error, because many
-     * clients report only route errors to their application.
+     * Returns the error to send for a client's route lookup, or empty if the lookup is allowed. If the client's
+     * settings were recently rejected, returns that rejection, because many clients report only route lookup errors to
+     * their application.
      */
     public Optional<io.argosy.proto.v2.Status> routeProblem(
             ClientHeaders headers, ClientConnection connection, String topic) {
@@ -230,8 +245,8 @@ public final class TelemetryStreamHandler
     }
 
     /**
-     * Records a client's termination. The next stream that the client opens is closed right after the settings
-     * response.
+     * Records that a client has announced its termination. If the client still opens another Telemetry stream, that
+     * stream is closed as soon as its settings are answered.
      */
     public void gone(ClientHeaders headers) {
         String client = key(headers);
@@ -245,14 +260,14 @@ public final class TelemetryStreamHandler
     }
 
     /**
-     * Closes the streams whose qualified names have changed with the namespace configuration. The clients then resend
-     * their settings.
+     * Closes the Telemetry streams of clients whose topic and group names resolve differently after a change of the
+     * cluster's namespaces. Those clients then reconnect and resend their settings.
      */
     public void endRenamed() {
         open.stream().filter(ClientStream::isRenamed).forEach(stream -> stream.close(Status.OK));
     }
 
-    /** Returns the number of clients with a registered stream. */
+    /** Returns the number of clients that have a Telemetry stream with accepted settings. */
     public int size() {
         return streams.size();
     }
@@ -292,7 +307,10 @@ public final class TelemetryStreamHandler
         return stream;
     }
 
-    /** Restores the client's original, unqualified topic and group names in the response. */
+    /**
+     * Returns the settings response with the topic and consumer group names as the client sent them, without the
+     * namespace prefix that the server added.
+     */
     private static Settings withNamesOf(Settings told, Settings answer) {
         Settings.Builder named = answer.toBuilder();
         if (told.hasSubscription()) {
@@ -339,24 +357,33 @@ public final class TelemetryStreamHandler
         private final ClientConnection connection;
         // Guarded by this, as are all writes to the call, because commands and responses come from different threads.
         private boolean closed;
-        /** The client key under which this stream is registered, or empty if it is unregistered. */
+        /**
+         * The client key (client ID and user) under which this stream can be sent commands, or empty while the client's
+         * settings are not accepted.
+         */
         private String registeredAs = "";
 
         private boolean readWhenReady;
-        /** The access that the client declared, or empty until its settings are accepted. */
+        /**
+         * The consumer group and topics that the client declared in its settings, or empty until those settings are
+         * accepted.
+         */
         private volatile Optional<AccessClaim> claim = Optional.empty();
         /**
-         * The namespace that the client declared. {@code apart} is the isolated namespace that it resolved to at the
-         * time.
+         * The namespace that the client declared in its settings. The next field, {@code apart}, holds that namespace
+         * if the cluster kept it apart from others at the time, and is otherwise empty.
          */
         private volatile String namespace = "";
 
         private volatile String apart = "";
-        /** Whether the settings response has been resent already. The client waits for it only once. */
+        /**
+         * Whether the workaround of resending the settings response to a Node.js client has run for this stream. Once
+         * is enough, because that client waits for the response only once.
+         */
         private boolean resent;
         /**
-         * The stream's memory reservation. Empty for an unauthenticated stream, which has a time limit instead, and for
-         * a remoting client, whose heartbeats are charged instead.
+         * The memory reserved for this stream. Empty for an unauthenticated stream, which is bounded by a time limit
+         * instead. Also empty for a remoting client, whose memory is reserved when its heartbeats are handled.
          */
         private volatile Optional<TelemetryMemoryReservation> memory = Optional.empty();
 
@@ -366,7 +393,10 @@ public final class TelemetryStreamHandler
             this.connection = ClientConnection.of(call);
         }
 
-        /** Returns false if the stream was closed because the caller has no session memory left. */
+        /**
+         * Reserves memory for this stream within the user's limit for client sessions. If that limit is reached, closes
+         * the stream and returns false.
+         */
         boolean chargeTo(String user) {
             if (connection.isGrpc()) {
                 memory = Optional.of(new TelemetryMemoryReservation(
@@ -425,12 +455,16 @@ public final class TelemetryStreamHandler
         private void gone() {
             open.remove(this);
             memory.ifPresent(TelemetryMemoryReservation::release);
-            // Release the declared names, because a timer can keep this stream reachable for another 30 s.
+            // Drop the client's group and topic names to free their memory, because a timer can keep this stream
+            // reachable for another 30 s.
             claim = Optional.empty();
             registerAs("");
         }
 
-        /** Registers this stream under a client key, or unregisters it if the key is empty. */
+        /**
+         * Makes this stream available for commands to the client with the given key (client ID and user). An empty key
+         * makes the stream unavailable.
+         */
         private void registerAs(String client) {
             String before;
             synchronized (this) {
@@ -525,8 +559,8 @@ public final class TelemetryStreamHandler
             String client = key(headers);
             rejected.forget(client);
             boolean late = departed.remove(client);
-            // Check for a namespace change again, because endRenamed() skips a stream whose declared topics are not set
-            // yet.
+            // Check whether the cluster's namespaces changed while these settings were being processed. endRenamed()
+            // would have missed this stream, because its topics were not recorded yet.
             boolean renamed = isRenamed();
             if (!late && !renamed) {
                 sightings.seen(
@@ -558,19 +592,21 @@ public final class TelemetryStreamHandler
             claim = Optional.empty();
             registerAs("");
             if (headers.node()) {
-                // This status fails the Node.js client's startup. Leave the stream open, because that client would
-                // reopen a closed stream forever, even after shutdown.
+                // An error status in a command makes the Node.js client fail its startup, as intended. Leave the stream
+                // open, because that client would reopen a closed stream forever, even after shutdown.
                 write(TelemetryCommand.newBuilder().setStatus(why).build());
             } else if (type != ClientType.PUSH_CONSUMER || headers.python()) {
-                // Send the normal settings response; the client gets the error from its next call. Without that
-                // response, a Python client would wait for its settings forever.
+                // Answer as if the settings were accepted; the client gets the permission error from its next call.
+                // Without this response, a Python client would wait for its settings forever.
                 write(answered);
             } else {
-                // An application makes no calls on a push consumer, so the error must reach it during startup. Close
-                // the stream: the client then retries its startup and gets the error from the route lookup.
+                // An application makes no calls on a push consumer, so it can see the error only during startup.
+                // Remember the error and close the stream. The client then retries its startup, and gets the error from
+                // its route lookup.
                 rejected.add(key(headers), why, () -> {
                     write(TelemetryCommand.newBuilder().setStatus(why).build());
-                    // RocketMQ gRPC clients log the gRPC status, but not the status in the command.
+                    // Repeat the error as the gRPC status, because RocketMQ clients log only that, and not the status
+                    // inside the command.
                     close(grpcStatus(why.getCode()).withDescription(why.getMessage()));
                 });
             }
@@ -590,8 +626,8 @@ public final class TelemetryStreamHandler
         }
 
         /**
-         * Returns whether the stream is still authorized, and closes it if not. The client's next stream is authorized
-         * from scratch.
+         * Returns whether the client still has the permissions for the group and topics that it declared. If not,
+         * closes the stream, and the client's next stream is authorized from scratch.
          */
         private boolean checkAuthorized() {
             boolean may = claim.filter(this::may).isPresent();
@@ -610,7 +646,8 @@ public final class TelemetryStreamHandler
         }
 
         /**
-         * Requests the next message once the client has read the previous responses, so that responses cannot pile up.
+         * Asks gRPC for the client's next message, but only once the client has read the previous responses, so that
+         * responses cannot pile up in memory.
          */
         private void readOn() {
             synchronized (this) {
@@ -619,7 +656,8 @@ public final class TelemetryStreamHandler
                 }
                 if (!call.isReady()) {
                     readWhenReady = true;
-                    // The call may have become ready before the flag was set.
+                    // Check again, because the call may have become ready just before readWhenReady was set, and
+                    // onReady() would then not resume reading.
                     if (!call.isReady()) {
                         return;
                     }

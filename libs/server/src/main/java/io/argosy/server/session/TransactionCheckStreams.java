@@ -7,34 +7,35 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The producers that have a stream to this server, over which they can be sent transaction status checks. Their other
- * calls may go to another replica, so their last activity is unknown here. Thread-safe.
+ * The producers that have a stream to this server, over which the broker can ask them for the outcome of open
+ * transactions. This server does not know when such a producer was last active, because its other calls may go to
+ * another replica. Thread-safe.
  */
 public interface TransactionCheckStreams {
 
-    /** Returns the topics that the producers have declared. */
+    /** Returns the topics to which the connected producers have declared that they publish. */
     Set<String> topics();
 
     /** Returns the sorted {@link ClientKey}s of the producers of a topic. */
     List<String> producersOf(String topic);
 
     /**
-     * Returns the users of the producers, by topic. A topic is absent if its producers may be asked about any user's
-     * messages.
+     * Returns, for each topic, the users of its connected producers. A producer is normally asked only about its own
+     * user's transactions; a topic is absent if its producers may be asked about any user's.
      */
     default Map<String, Set<String>> usersByTopic() {
         return Map.of();
     }
 
-    /** Returns whether the producer may receive status checks for the given user's messages. */
+    /** Returns whether the producer may be asked for the outcome of transactions that the given user started. */
     default boolean isOf(String producer, String user) {
         return ClientKey.user(producer).equals(user);
     }
 
     /**
-     * Sends a command if the client can take it now. Commands are never queued for a slow client.
+     * Sends a command to the client if it can be sent without buffering. Commands are never queued for a slow client.
      *
-     * @param user the user who sent the message that the command refers to, or empty if unknown
+     * @param user the user who sent the transactional message that the command asks about, or empty if unknown
      * @param needs the permissions that the client must currently have to receive the command
      */
     OfferResult offer(String client, String user, TelemetryCommand command, ClientSessionAuthorizer.AccessClaim needs);

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A permission to perform an action on the cluster, on one topic or consumer group, or on all whose names share a
- * prefix.
+ * A permission to perform an action on the cluster, on one topic or consumer group, or on all topics or consumer groups
+ * whose names start with a given prefix.
  *
  * @param name the resource name or name prefix; empty for the cluster
  * @param prefix whether {@code name} is a prefix
@@ -22,7 +22,7 @@ public record AccessPermission(Action action, Resource resource, String name, bo
         SUBSCRIBE(GrantedAction.GRANTED_ACTION_SUBSCRIBE),
         /** Allows viewing settings and status, but not message contents. */
         DESCRIBE(GrantedAction.GRANTED_ACTION_DESCRIBE),
-        /** Allows changes, and includes {@link #DESCRIBE}. */
+        /** Allows changing the resource, and includes the permission to view it ({@link #DESCRIBE}). */
         MANAGE(GrantedAction.GRANTED_ACTION_MANAGE);
 
         private final GrantedAction proto;
@@ -136,7 +136,10 @@ public record AccessPermission(Action action, Resource resource, String name, bo
         return resource == Resource.CLUSTER ? lower(resource) : lower(resource) + ':' + name + (prefix ? "*" : "");
     }
 
-    /** Returns the stronger permission on the same resource that includes this permission, if there is any. */
+    /**
+     * Returns the MANAGE permission on the same resource if this is a DESCRIBE permission, because MANAGE includes
+     * DESCRIBE. Returns empty for other actions.
+     */
     Optional<AccessPermission> stronger() {
         return action == Action.DESCRIBE
                 ? Optional.of(new AccessPermission(Action.MANAGE, resource, name, prefix))

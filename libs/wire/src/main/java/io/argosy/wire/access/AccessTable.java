@@ -83,12 +83,22 @@ public final class AccessTable {
         this.olderSecrets = olderSecrets;
     }
 
-    /** @param secret the cluster secret, which decrypts the users' secrets for signature verification */
+    /**
+     * Builds the table from the users and grants in the cluster settings.
+     *
+     * @param secret the cluster secret, which decrypts the users' secrets for signature verification
+     */
     public static AccessTable of(ClusterSettings settings, ClusterSecret secret) {
         return of(settings, secret, user -> {});
     }
 
-    /** @param olderSecrets called, on any thread, with each user that signs with the older of its two secrets */
+    /**
+     * Builds the table from the cluster settings, and reports users who still sign with a secret that is being rotated
+     * out.
+     *
+     * @param olderSecrets called, on any thread, with the name of each user that signs with the older of its two
+     *     secrets
+     */
     public static AccessTable of(ClusterSettings settings, ClusterSecret secret, Consumer<String> olderSecrets) {
         return of(settings, UserSecretCipher.of(settings, secret), olderSecrets);
     }
@@ -127,13 +137,16 @@ public final class AccessTable {
                 accounts,
                 everyone,
                 keeper.isPresent() || settings.getUsersCount() == 0,
-                // Signature expiry is always checked in log-only mode. That mode rejects nothing, and the check shows
-                // operators which clients have a wrong clock.
+                // Signature expiry is always checked while access control only logs violations. Nothing is rejected in
+                // that mode, and the check shows operators which clients have a wrong clock.
                 settings.getSignaturesEnd() || settings.getAccess() == AccessMode.ACCESS_MODE_LOG,
                 olderSecrets);
     }
 
-    /** Parses a grant. Returns empty for a grant that only a newer version understands. */
+    /**
+     * Converts a grant from the cluster settings to a permission. Returns empty for a grant that only a newer Argosy
+     * version understands.
+     */
     private static Optional<AccessPermission> right(Grant grant) {
         try {
             return AccessPermission.Action.of(grant.getAction())
@@ -143,7 +156,10 @@ public final class AccessTable {
         }
     }
 
-    /** Returns whether access control is off. An unknown mode from a newer version is enforced like {@code ON}. */
+    /**
+     * Returns whether access control is off. An access mode that only a newer Argosy version knows is treated like
+     * {@code ON}.
+     */
     public boolean isOff() {
         return mode == AccessMode.ACCESS_MODE_OFF;
     }
@@ -154,20 +170,23 @@ public final class AccessTable {
     }
 
     /**
-     * Returns whether signatures expire. Expiry must be enabled explicitly, so that existing clusters have time to
-     * adapt their clients.
+     * Returns whether request signatures with an old date are rejected. This must be enabled explicitly, so that
+     * existing clusters have time to adapt their clients.
      */
     public boolean signaturesExpire() {
         return signaturesExpire;
     }
 
-    /** Returns whether the users' secrets could be decrypted. */
+    /**
+     * Returns whether this table can verify request signatures, which requires that the users' secrets could be
+     * decrypted with the cluster secret.
+     */
     public boolean canVerify() {
         return canVerify;
     }
 
     /**
-     * Identifies the user whose access key signed the text, without checking the age of the signature.
+     * Identifies the user who signed a gRPC call's date header, without checking how old that date is.
      *
      * @param authorization the client's authorization header, or empty if it sent none
      * @param signed the value of the signed date header
@@ -209,7 +228,10 @@ public final class AccessTable {
         return identify(client, signaturesExpire, false);
     }
 
-    /** Identifies the caller of an admin request. The signature always expires, and its date must be in UTC. */
+    /**
+     * Identifies the caller of an admin request. The signed date must be recent and in UTC, even if signature expiry is
+     * disabled for other requests.
+     */
     public AuthenticationResult identifyOperator(ClientHeaders client) {
         return identify(client, true, true);
     }
@@ -260,7 +282,10 @@ public final class AccessTable {
                 : AuthenticationResult.of(user);
     }
 
-    /** Returns whether one of the user's secrets produced the signature. The newest secret is tried first. */
+    /**
+     * Returns whether the request's signature was made with one of the user's secrets, of which there are two during a
+     * rotation. The newest secret is tried first.
+     */
     private boolean hasSigned(String user, Account account, Predicate<byte[]> isBy) {
         for (int i = account.secrets.size() - 1; i >= 0; i--) {
             byte[] secret = account.secrets.get(i);

@@ -20,14 +20,17 @@ public record AuthenticationResult(String user, String problem) {
     private static final int NAME_CHARS_MAX = 127;
 
     /**
-     * Returns the identity of an unauthenticated remote client on a port that requires remote clients to authenticate.
-     * Such a client has no permissions in any access mode.
+     * Converts this failed authentication into the result for a client on another machine, on a port that requires such
+     * clients to authenticate. That client has no permissions, even while access control is off.
      */
     public AuthenticationResult denyRemote() {
         return invalid(KEPT_OUT + problem + "; an operator makes one with 'argosy user create'");
     }
 
-    /** Returns whether {@link #denyRemote} created this identity, which is recognized by the text of the problem. */
+    /**
+     * Returns whether the client was denied because it connects from another machine without authenticating
+     * ({@link #denyRemote}). This is recognized by the prefix of the problem text.
+     */
     public boolean isRemoteDenied() {
         return problem.startsWith(KEPT_OUT);
     }
@@ -40,15 +43,19 @@ public record AuthenticationResult(String user, String problem) {
         return new AuthenticationResult("", problem);
     }
 
-    /** @param user the access key that the client sent */
+    /**
+     * Returns the result for an unknown access key or a wrong signature.
+     *
+     * @param user the access key that the client sent
+     */
     static AuthenticationResult unknownKey(String user) {
         String shown = user.length() <= NAME_CHARS_MAX ? user : user.substring(0, NAME_CHARS_MAX) + "...";
         return invalid(UNKNOWN_BEGIN + shown + UNKNOWN_END);
     }
 
     /**
-     * Returns whether the client sent an unknown access key or a wrong signature. The check uses the problem's text,
-     * because that text is what servers forward to each other and to tools.
+     * Returns whether the client sent an unknown access key or a wrong signature. This is recognized by the problem
+     * text, because only that text is forwarded to other servers and to tools.
      */
     public boolean isUnknownKey() {
         return problem.startsWith(UNKNOWN_BEGIN) && problem.endsWith(UNKNOWN_END);

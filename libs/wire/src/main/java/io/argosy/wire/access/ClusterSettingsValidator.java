@@ -70,8 +70,9 @@ public final class ClusterSettingsValidator {
     }
 
     /**
-     * Returns whether a change sets a quota on topics or consumer groups, or disables administrative remoting requests.
-     * Replicas below feature level 13 would store these settings and ignore them.
+     * Returns whether the new settings add or change a user's quota on topics or consumer groups, or disable a user's
+     * admin requests over the remoting protocol. Such a change needs feature level 13, because older replicas would
+     * store these settings but ignore them.
      */
     public static boolean addsTenantLimits(ClusterSettings before, ClusterSettings next) {
         return !tenantLimits(before).containsAll(tenantLimits(next));

@@ -13,8 +13,8 @@ public enum Quota {
     GROUPS("groups", "in each broker group");
 
     /**
-     * A phrase in the error message of every quota rejection. It tells such a rejection from a rejection for overload,
-     * which has the same status code.
+     * The phrase that the error message of every quota rejection contains. It distinguishes a quota rejection from an
+     * overload rejection, which has the same status code.
      */
     public static final String USED_UP = "has used up its quota";
 
@@ -31,7 +31,9 @@ public enum Quota {
         return label;
     }
 
-    /** Returns whether the limit is an amount per second, and not a number of things that exist at a time. */
+    /**
+     * Returns whether this quota limits an amount per second, such as bytes, rather than a count, such as connections.
+     */
     public boolean isRate() {
         return switch (this) {
             case BYTES_IN, MESSAGES_IN, BYTES_OUT, MESSAGES_OUT -> true;

@@ -20,8 +20,8 @@ import java.util.Optional;
 record RequestSignature(String accessKey, String hex) {
 
     /**
-     * Parses an authorization header. Returns empty if it has no access key: the Python client sends a signature even
-     * without a key.
+     * Parses an authorization header. Returns empty if the header has no access key, which happens because RocketMQ's
+     * Python client sends the header even without a key.
      */
     static Optional<RequestSignature> parse(String authorization) {
         String accessKey = "";

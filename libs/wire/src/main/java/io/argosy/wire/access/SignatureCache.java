@@ -5,9 +5,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the results of signature verification. RocketMQ gRPC clients sign a date in whole seconds, so all requests of
- * one second share a signature and need one check. The cache has a fixed size, and a new entry replaces the entry in
- * its slot. Thread-safe.
+ * Caches the results of signature verification. RocketMQ gRPC clients sign a date in whole seconds, so a client's
+ * requests within one second share a signature and need only one check. The cache is a fixed-size array indexed by
+ * hash, in which a new entry overwrites a colliding one. Thread-safe.
  */
 final class SignatureCache {
 

@@ -15,7 +15,10 @@ import java.util.Optional;
  */
 final class SignatureDateValidator {
 
-    /** The allowance for clock skew and slow requests. */
+    /**
+     * How far the date in a request signature may differ from the server's clock, apart from time zones. It allows for
+     * clock skew and slow requests.
+     */
     static final Duration TOLERANCE = Duration.ofMinutes(15);
 
     private static final Duration EAST = Duration.ofHours(14);
@@ -23,7 +26,10 @@ final class SignatureDateValidator {
 
     private static final int COMPACT_CHARS = "20260131T120000Z".length();
 
-    /** The offset of the Thai Buddhist calendar, which the Java and C# clients use in a Thai locale. */
+    /**
+     * The number of years by which the Thai Buddhist calendar is ahead of the Gregorian one. RocketMQ's Java and C#
+     * clients sign their dates in that calendar in a Thai locale.
+     */
     private static final int BUDDHIST_YEARS = 543;
 
     /**
@@ -32,14 +38,17 @@ final class SignatureDateValidator {
      */
     private static final long CALENDAR_DAYS = 100 * 365L;
 
-    /** A parsed date: its value when read as UTC, and whether it may actually be in a local time zone. */
+    /**
+     * The date of a request signature. {@code millis} is its value when read as UTC, and {@code local} says whether the
+     * client may have written it in its local time zone instead.
+     */
     private record ParsedDate(long millis, boolean local) {}
 
     private SignatureDateValidator() {}
 
     /**
-     * Returns whether the date was written in non-ASCII digits. A header cannot carry such digits, so the received text
-     * differs from the signed text.
+     * Returns whether the client wrote its signed date in non-ASCII digits. A gRPC header cannot carry such digits, so
+     * the received date differs from the signed one and the signature cannot be verified.
      */
     static boolean isUnreadable(String signed) {
         return signed.chars().anyMatch(one -> one == '?' || one > 0x7e);
@@ -51,9 +60,10 @@ final class SignatureDateValidator {
                     + " -Duser.language=en, or with another language that writes 0 to 9";
 
     /**
-     * Returns why the date is rejected, or empty if it can be the current time.
+     * Checks that the date in a request signature is close enough to the current time. Returns the reason for rejecting
+     * it, or empty if it is acceptable.
      *
-     * @param inUtc whether the client is known to write UTC
+     * @param inUtc whether the client is known to write UTC, so that no allowance is made for time zones
      */
     static Optional<String> problem(String signed, long nowMillis, boolean inUtc) {
         Optional<ParsedDate> read = read(signed, nowMillis);

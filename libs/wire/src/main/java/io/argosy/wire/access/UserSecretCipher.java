@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Encrypts and decrypts the users' secrets, which brokers need in plaintext to verify signatures. The data key is
- * random and is stored in the cluster settings, wrapped with the cluster secret. Rotating the cluster secret therefore
- * does not change the users' secrets.
+ * Encrypts and decrypts the users' secrets, which brokers need in plaintext to verify signatures. They are encrypted
+ * with a random data key. That key is stored in the cluster settings, itself encrypted (wrapped) with the cluster
+ * secret. Rotating the cluster secret therefore does not change the users' secrets.
  */
 public final class UserSecretCipher {
 
@@ -22,7 +22,10 @@ public final class UserSecretCipher {
         this.key = key;
     }
 
-    /** Unwraps the data key. Returns empty if the settings hold no key that this cluster secret can decrypt. */
+    /**
+     * Creates a cipher from the encrypted data key in the cluster settings. Returns empty if the settings hold no key
+     * that the given cluster secret can decrypt.
+     */
     public static Optional<UserSecretCipher> of(ClusterSettings settings, ClusterSecret secret) {
         List<byte[]> locks = secret.derive(PURPOSE);
         return settings.getLockedKeysList().stream()
@@ -32,14 +35,20 @@ public final class UserSecretCipher {
                 .map(UserSecretCipher::new);
     }
 
-    /** Generates a new data key. The caller must store the result of {@link #wrappedWith} in the cluster settings. */
+    /**
+     * Creates a cipher with a new random key. The caller must store that key in the cluster settings, in the encrypted
+     * form that {@link #wrappedWith} returns.
+     */
     public static UserSecretCipher fresh(SecureRandom random) {
         byte[] key = new byte[AesGcmCipher.KEY_BYTES];
         random.nextBytes(key);
         return new UserSecretCipher(key);
     }
 
-    /** Returns the data key wrapped once with each cluster secret. There are two cluster secrets during a rotation. */
+    /**
+     * Returns this cipher's key in encrypted form, once for each accepted cluster secret. There are two cluster secrets
+     * during a rotation.
+     */
     public List<ByteString> wrappedWith(ClusterSecret secret, SecureRandom random) {
         return secret.derive(PURPOSE).stream()
                 .map(lock -> ByteString.copyFrom(AesGcmCipher.encrypt(lock, key, random)))

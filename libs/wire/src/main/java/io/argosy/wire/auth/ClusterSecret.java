@@ -35,8 +35,8 @@ public final class ClusterSecret {
     public static final int BYTES_MIN = 16;
 
     /**
-     * The maximum number of secrets in the file. More would mean that a rotation began before the previous rotation
-     * ended.
+     * The maximum number of secrets in the secret file: the old and the new one during a rotation. More would mean that
+     * a rotation began before the previous one ended.
      */
     static final int SECRETS_MAX = 2;
 
@@ -57,7 +57,11 @@ public final class ClusterSecret {
         this.keys = keys;
     }
 
-    /** @throws IllegalArgumentException if the secret has fewer than {@link #BYTES_MIN} bytes */
+    /**
+     * Creates a cluster secret from the given bytes, without a file to reload.
+     *
+     * @throws IllegalArgumentException if the secret has fewer than {@link #BYTES_MIN} bytes
+     */
     public static ClusterSecret of(byte[] bytes) {
         return new ClusterSecret(Optional.empty(), List.of(key(bytes, "cluster secret")));
     }
@@ -97,15 +101,15 @@ public final class ClusterSecret {
     }
 
     /**
-     * Reads the secrets of a file. If the file has a byte order mark or is in UTF-16, the secret is the decoded text.
-     * The raw bytes are also kept, as the oldest secret, because older versions use the raw bytes and may have
-     * encrypted the users' secrets with them.
+     * Reads the cluster secrets from a file. If the file has a byte order mark or is in UTF-16, the secret is the
+     * decoded text. The undecoded bytes are then accepted too, as the oldest secret, because older versions use those
+     * bytes and may have encrypted the users' secrets with them.
      */
     private static List<SecretKeySpec> read(Path file) throws IOException {
         String saved = Files.readString(file, StandardCharsets.ISO_8859_1);
         List<SecretKeySpec> asSaved = parse(file, saved);
-        // Decode only the first secret, because a second secret that a shell appended to a UTF-16 file is not in
-        // UTF-16.
+        // Decode the text encoding of the first secret only. If a shell appended a second secret to a UTF-16 file, that
+        // secret is not in UTF-16.
         byte[] first = saved.split(SEPARATOR, -1)[0].getBytes(StandardCharsets.ISO_8859_1);
         byte[] plain = TextFileDecoder.toUtf8(first);
         if (plain.length == first.length || withoutSpaceAtEnd(plain).length < BYTES_MIN) {
@@ -178,12 +182,15 @@ public final class ClusterSecret {
         listeners.add(action);
     }
 
-    /** Returns a snapshot that reloads do not change, for steps that must use the same secrets. */
+    /**
+     * Returns a copy that does not change when the secret file is reloaded, for a multi-step handshake that must use
+     * the same secrets throughout.
+     */
     ClusterSecret snapshot() {
         return new ClusterSecret(Optional.empty(), keys);
     }
 
-    /** Returns only the newest secret, which is the secret that remains after a rotation. */
+    /** Returns a copy with only the newest secret, which is the one that remains after a rotation. */
     public ClusterSecret newest() {
         List<SecretKeySpec> now = keys;
         return new ClusterSecret(Optional.empty(), List.of(now.get(now.size() - 1)));
@@ -208,8 +215,8 @@ public final class ClusterSecret {
     }
 
     /**
-     * Derives a 32-byte key for the given purpose from each secret. The HMAC input has a prefix that no authentication
-     * proof uses.
+     * Derives one 32-byte key for the given purpose from each accepted cluster secret, using HMAC-SHA256. The HMAC
+     * input has a prefix that the authentication handshake never uses, so a handshake cannot reveal a derived key.
      */
     public List<byte[]> derive(String purpose) {
         return macs(("key for " + purpose).getBytes(StandardCharsets.UTF_8)).stream()

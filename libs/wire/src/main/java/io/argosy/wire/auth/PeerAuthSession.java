@@ -11,22 +11,26 @@ import java.util.function.Predicate;
  */
 final class PeerAuthSession {
 
-    /** Closes the connection. */
+    /** The action that closes this session's connection. */
     private final Runnable end;
 
-    /** Lifts the limits that apply to unauthenticated connections. */
+    /** The action that lifts the limits for unauthenticated connections from this session's connection. */
     private final Runnable authenticated;
 
     private Optional<Challenge> challenge = Optional.empty();
     private volatile Optional<Proof> proof = Optional.empty();
 
-    /** The challenge that the caller must answer to finish authentication. */
+    /**
+     * The two nonces and the caller's name, over which the caller must compute an HMAC with the cluster secret to
+     * finish authentication.
+     */
     record Challenge(ByteString clientNonce, ByteString serverNonce, String principal) {}
 
     /**
-     * The caller's response to a challenge, kept so that it can be verified again when the secrets change.
+     * The caller's response to the authentication challenge, kept so that it can be verified again when the cluster
+     * secret changes.
      *
-     * @param proofs one HMAC for each secret that the caller has
+     * @param proofs one HMAC for each cluster secret that the caller has
      */
     record Proof(Challenge challenge, List<ByteString> proofs) {}
 

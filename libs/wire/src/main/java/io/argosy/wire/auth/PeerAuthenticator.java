@@ -35,12 +35,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of cluster-secret authentication. A guarded listener serves {@code PeerAuth} to every caller, and
- * other services only on authenticated connections. It closes connections whose secret has been removed by a rotation.
+ * The server side of the challenge-response handshake with which callers prove that they know the cluster secret. A
+ * listener that this class guards serves the {@code PeerAuth} service to every caller, and other services only on
+ * authenticated connections. A connection is closed if a rotation removes the secret that it used.
  *
- * <p>Most callers have already presented a certificate derived from the secret, so authentication only adds their name.
- * It matters for callers with a CA-issued certificate, because the CA may also sign for other parties. The previous
- * release also requires it.
+ * <p>Most callers have already presented a TLS certificate derived from the secret, so the handshake only adds their
+ * name. The handshake matters for callers with a CA-issued certificate, because the CA may also sign for other parties.
+ * Servers of the previous release also require it.
  */
 public final class PeerAuthenticator {
 
@@ -69,6 +70,8 @@ public final class PeerAuthenticator {
     }
 
     /**
+     * Creates an authenticator with the given cluster secret and TLS certificate.
+     *
      * @param random the source of nonces
      * @param nanoClock a monotonic clock, used to rate-limit the log lines about rejected peers
      */
@@ -90,8 +93,8 @@ public final class PeerAuthenticator {
     }
 
     /**
-     * Sets the callback that receives the address and reason of each peer that any listener of this process rejects.
-     * The callback runs on network threads.
+     * Sets the callback that is told the address and the reason whenever a peer is rejected on any port of this
+     * process. The callback runs on network threads.
      */
     public void onRejection(BiConsumer<String, String> listener) {
         credentials.onRejection(listener);
@@ -114,7 +117,10 @@ public final class PeerAuthenticator {
                 .anyMatch(expected -> given.proofs().stream().anyMatch(proof -> ClusterSecret.same(expected, proof)));
     }
 
-    /** Attaches a mutable session to each connection, because transport attributes are immutable. */
+    /**
+     * Attaches a mutable session object to each new connection. The session holds the authentication state, because
+     * gRPC's transport attributes cannot be changed later.
+     */
     private final class SessionFilter extends ServerTransportFilter {
         @Override
         public Attributes transportReady(Attributes attributes) {
@@ -134,7 +140,8 @@ public final class PeerAuthenticator {
             }
             sessions.remove(session);
             if (session.gaveUp()) {
-                // A caller that detects a different secret on this server disconnects without finishing.
+                // The caller left in the middle of the handshake, which is what a caller does when it finds that this
+                // server has a different cluster secret.
                 rejections.rejected(
                         attributes.get(TRANSPORT_ATTR_REMOTE_ADDR),
                         "it disconnected while authenticating: it may have a different cluster secret");

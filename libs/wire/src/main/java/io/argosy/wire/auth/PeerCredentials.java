@@ -35,7 +35,7 @@ public final class PeerCredentials {
         return with(secret, PeerTls.of(secret.derive(PURPOSE), random));
     }
 
-    /** Registers the gauge of accepted cluster secrets. */
+    /** Registers the gauge for the number of cluster secrets that this server accepts. */
     public void describeTo(GaugeRegistry gauges) {
         gauges.add("argosy.cluster.secrets", "Cluster secrets that this server takes", secret::count);
     }
@@ -47,9 +47,10 @@ public final class PeerCredentials {
     }
 
     /**
-     * Creates credentials that use CA-issued certificates, if files are given.
+     * Creates credentials with the CA-issued certificate in the given files, or with a self-signed certificate if no
+     * files are given.
      *
-     * @param use whether self-signed cluster certificates are accepted as well
+     * @param use whether peers with self-signed certificates derived from the cluster secret are accepted as well
      * @throws GeneralSecurityException if a file is invalid
      */
     public static PeerCredentials of(ClusterSecret secret, Optional<PeerFiles> files, TlsUse use, SecureRandom random)

@@ -30,8 +30,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The client side of cluster-secret authentication, which applies to a channel's current connection. After a reconnect,
- * the next call fails with UNAUTHENTICATED, and {@link #call} authenticates again.
+ * The client side of the handshake in which two processes prove to each other that they know the cluster secret. A
+ * handshake is valid only for the gRPC channel's current connection. After a reconnect, the next call fails with
+ * UNAUTHENTICATED, and {@link #call} authenticates again.
  */
 public final class PeerProver {
 
@@ -44,15 +45,17 @@ public final class PeerProver {
     /** The latest authentication attempt of each channel. Guarded by the map itself. */
     private final Map<Channel, CompletableFuture<Void>> proofs = new WeakHashMap<>();
 
-    /** Creates a client with a new self-signed certificate. */
+    /** Creates the client side of cluster-secret authentication, with a new self-signed TLS certificate. */
     public PeerProver(ClusterSecret secret, String principal, SecureRandom random, Duration timeout) {
         this(PeerCredentials.of(secret, random), principal, random, timeout);
     }
 
     /**
+     * Creates the client side of cluster-secret authentication, with the given secret and TLS certificate.
+     *
      * @param principal the caller's name for the server's logs and handlers, such as {@code g1/2} or {@code admin}
      * @param random the source of nonces
-     * @param timeout the timeout for both authentication steps together
+     * @param timeout the timeout for the whole handshake, which consists of two RPCs
      */
     public PeerProver(PeerCredentials credentials, String principal, SecureRandom random, Duration timeout) {
         if (principal.length() > PeerAuthenticator.PRINCIPAL_CHARS_MAX) {
@@ -77,7 +80,10 @@ public final class PeerProver {
         return channel.build();
     }
 
-    /** Authenticates the open connections with the new secret, before the servers remove the old secret. */
+    /**
+     * Authenticates all open connections again after the cluster secret has changed. Otherwise, the servers would close
+     * them when the old secret is removed.
+     */
     private void reauthenticate() {
         List<ManagedChannel> open = new ArrayList<>();
         synchronized (proofs) {
@@ -102,7 +108,8 @@ public final class PeerProver {
      */
     public CompletableFuture<Void> prove(Channel channel) {
         synchronized (proofs) {
-            // Attempts run one at a time, because a second attempt would replace the challenge of the first.
+            // Run one handshake at a time per channel, because the server keeps only the latest challenge of a
+            // connection.
             CompletableFuture<Void> before = proofs.getOrDefault(channel, CompletableFuture.completedFuture(null));
             CompletableFuture<Void> next =
                     before.handle((done, failure) -> channel).thenCompose(this::proveNow);
@@ -141,11 +148,11 @@ public final class PeerProver {
         }
         List<ByteString> proofs = new ArrayList<>(now.proofs(ProofRole.CLIENT, clientNonce, serverNonce, principal));
         AuthFinishRequest finish = AuthFinishRequest.newBuilder()
-                // This field gets the proof for the secret that both sides have, because older servers read no other
-                // field.
+                // Put the HMAC made with the secret that both sides have into this field, because older servers read no
+                // other field.
                 .setClientProof(proofs.remove(common))
-                // Servers accept at most two proofs. Add the proof for the newest remaining secret, because the newest
-                // secret stays valid after a rotation.
+                // Servers accept at most two HMACs. Of our other secrets, add only the HMAC made with the newest,
+                // because that secret stays valid after a rotation.
                 .addAllMoreClientProofs(proofs.subList(Math.max(0, proofs.size() - 1), proofs.size()))
                 .build();
         UnaryResponseFuture<AuthFinishResponse> finished = new UnaryResponseFuture<>();

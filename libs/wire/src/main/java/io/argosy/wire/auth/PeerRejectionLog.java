@@ -23,14 +23,23 @@ final class PeerRejectionLog {
     private long nextNanos;
     private long suppressed;
 
-    /** @param others called for every rejection with the address (empty if unknown) and the reason */
+    /**
+     * Creates a rate-limited log of rejected peers.
+     *
+     * @param others a listener that is called for every rejection, logged or not, with the peer's address (empty if
+     *     unknown) and the reason
+     */
     PeerRejectionLog(LongSupplier nanoClock, BiConsumer<String, String> others) {
         this.nanoClock = nanoClock;
         this.others = others;
         this.nextNanos = nanoClock.getAsLong();
     }
 
-    /** @param address the peer's address, or null if the transport does not provide it */
+    /**
+     * Reports a rejected peer to the listener, and logs it unless another rejection was logged within the last second.
+     *
+     * @param address the peer's address, or null if the transport does not provide it
+     */
     void rejected(@Nullable SocketAddress address, String reason) {
         others.accept(address instanceof InetSocketAddress from ? HostPortFormat.text(from) : "", reason);
         write(address, reason);

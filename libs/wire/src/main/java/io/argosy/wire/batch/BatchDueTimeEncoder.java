@@ -5,12 +5,18 @@ import static io.argosy.wire.batch.CompactBatch.HALF;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Collects and encodes the due times of a batch of delayed or half messages. Not thread-safe. */
+/**
+ * Collects and encodes the delivery times of a batch of delayed messages. For a batch of uncommitted transactional
+ * messages, it encodes only a marker. Not thread-safe.
+ */
 final class BatchDueTimeEncoder {
 
     private static final long[] NONE = new long[0];
 
-    /** The due time of each delayed message. Stays empty for half messages. */
+    /**
+     * The delivery time of each delayed message in the batch. Stays empty for a batch of transactional messages, which
+     * have no delivery time.
+     */
     private long[] millis = NONE;
 
     private int count;

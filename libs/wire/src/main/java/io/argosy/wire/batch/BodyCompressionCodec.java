@@ -8,8 +8,8 @@ import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 
 /**
- * The compression codecs for the bodies of a batch, which are compressed as one block. The codes are stored and must
- * never change.
+ * The compression codecs for the message bodies of a batch, which are compressed together as one block. Each codec's
+ * numeric code is stored in the log and must never change.
  */
 public enum BodyCompressionCodec {
     NONE(0) {

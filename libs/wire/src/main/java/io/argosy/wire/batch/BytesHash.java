@@ -5,12 +5,16 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Computes 64-bit hashes of byte ranges. The hashes are stored in the log and the index, so the function must never
- * change. It mixes in eight big-endian bytes at a time with a full-avalanche finalizer, and the length last.
+ * Computes 64-bit hashes of byte ranges. The hashes are stored in the log and in queue indexes, so the function must
+ * never change. The input is consumed as big-endian 8-byte words, each scrambled with a full-avalanche mixing function,
+ * and its length is mixed in last.
  */
 public final class BytesHash {
 
-    /** Seeds of the two halves of a 128-bit hash: the digits of pi and of e. */
+    /**
+     * This seed and the next one produce the high and low halves of a 128-bit hash. Their values are digits of pi and
+     * of e.
+     */
     public static final long SEED_HIGH = 0x243f6a8885a308d3L;
 
     public static final long SEED_LOW = 0xb7e151628aed2a6aL;
@@ -49,8 +53,8 @@ public final class BytesHash {
     }
 
     /**
-     * Returns the hash of a tag as stored in the queue index, where 0 means no tag. Different tags can have the same
-     * hash.
+     * Returns the 32-bit hash of a message tag, as stored in the queue index. The result is 0 only for an empty tag.
+     * Different tags can have the same hash.
      */
     public static int ofTag(ByteBuffer bytes, int position, int length) {
         return length == 0 ? 0 : nonZero(hash(bytes, position, length, SEED_HIGH));

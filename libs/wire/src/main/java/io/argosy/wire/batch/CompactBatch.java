@@ -11,20 +11,26 @@ import java.util.zip.CRC32C;
  */
 public final class CompactBatch {
 
-    /** The first byte of a batch, which is also its log command code. */
+    /**
+     * The value of the first byte of every batch. It is also the batch's command type in the Raft log, so a batch is
+     * appended as a log entry without a wrapper.
+     */
     public static final byte KIND = 6;
 
     public static final byte VERSION = 1;
 
-    /** The version of batches with due times or message groups. Broker groups accept it from feature level 9. */
+    /**
+     * The format version of batches that have delivery times or message groups (FIFO ordering keys). Broker groups
+     * accept this version from feature level 9.
+     */
     public static final byte VERSION_2 = 2;
 
-    /** The exclusive limit on the difference between the earliest and the latest due time in a batch. */
+    /** The delivery times of the delayed messages in one batch must differ by less than this many milliseconds. */
     public static final int DUE_WITHIN_MILLIS = 1000;
 
     /**
-     * The special due time that marks a half message: a transactional message that is not delivered until its
-     * transaction commits.
+     * The special delivery time that marks an uncommitted transactional message, which RocketMQ calls a half message.
+     * Such a message is not delivered until its transaction commits.
      */
     public static final long HALF = 0;
 
@@ -57,7 +63,10 @@ public final class CompactBatch {
     private static final int FLAGS_OF_VERSION_1 = FLAG_UNIFORM | FLAG_ATTRIBUTES;
     private static final int FLAGS_KNOWN = FLAGS_OF_VERSION_1 | FLAG_TIMES | FLAG_GROUPS;
 
-    /** An upper bound on due times that prevents overflow. It is far above any time that brokers accept. */
+    /**
+     * The latest delivery time that a well-formed batch may contain, which keeps arithmetic on these times from
+     * overflowing. It is far above any time that brokers accept.
+     */
     private static final long TIME_MAX_MILLIS = 1L << 60;
 
     private final ByteBuffer bytes;
@@ -117,14 +126,17 @@ public final class CompactBatch {
                 : Math.max(0, Math.min(COUNT_MAX, ByteBuffer.wrap(bytes).getInt(at + COUNT_AT)));
     }
 
-    /** Returns the size that a batch claims for its bodies after decompression, before the batch is checked. */
+    /**
+     * Returns the uncompressed size of the message bodies according to the header of a batch that has not been
+     * validated yet.
+     */
     public static int claimedBodiesBytes(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes < HEADER_BYTES ? 0 : Math.max(0, ByteBuffer.wrap(bytes).getInt(at + BODIES_BYTES_AT));
     }
 
     /**
-     * Returns whether the header of a batch that has not been validated yet shows format version 1, which has no due
-     * times and no message groups.
+     * Returns whether the header of a batch that has not been validated yet shows format version 1. That version has no
+     * delayed or transactional messages and no message groups.
      */
     public static boolean claimsVersion1(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes >= HEADER_BYTES && bytes[at + 1] == VERSION;
@@ -181,8 +193,8 @@ public final class CompactBatch {
     }
 
     /**
-     * Returns the lowest version that supports these flags. A batch must use that version, so that older readers can
-     * read as many batches as possible.
+     * Returns the lowest format version that supports the given header flags. A batch must use that version, so that
+     * older readers can read as many batches as possible.
      */
     static byte versionWith(int flags) {
         return (flags & ~FLAGS_OF_VERSION_1) == 0 ? VERSION : VERSION_2;
@@ -257,7 +269,7 @@ public final class CompactBatch {
         ByteBuffer.wrap(target).putLong(batchAt + TIMESTAMP_AT, timestampMillis).putInt(batchAt + TOPIC_ID_AT, topicId);
     }
 
-    /** Returns the topic ID that {@link #stamp} wrote. */
+    /** Reads the topic ID from the header of an encoded batch, where the leader wrote it with {@link #stamp}. */
     public static int stampedTopicId(byte[] bytes, int batchAt) {
         return ByteBuffer.wrap(bytes).getInt(batchAt + TOPIC_ID_AT);
     }
@@ -278,7 +290,7 @@ public final class CompactBatch {
         return bytes.getInt(start + QUEUE_ID_AT);
     }
 
-    /** Returns the producer ID, or 0 if the batch is not deduplicated. */
+    /** Returns the ID of the producer that sent the batch, or 0 if the broker should not deduplicate the batch. */
     public long producer() {
         return bytes.getLong(start + PRODUCER_AT);
     }
@@ -309,14 +321,17 @@ public final class CompactBatch {
     }
 
     /**
-     * Returns whether the batch holds messages that are not deliverable yet: either only delayed messages, or only half
-     * (uncommitted transactional) messages.
+     * Returns whether the batch holds messages that are not deliverable yet. Such a batch contains either only delayed
+     * messages or only uncommitted transactional messages.
      */
     public boolean isPending() {
         return (bytes.get(start + FLAGS_AT) & FLAG_TIMES) != 0;
     }
 
-    /** Returns the due time of a pending message in epoch milliseconds, or {@link #HALF} for a half message. */
+    /**
+     * Returns the delivery time, in epoch milliseconds, of the delayed message at the given index in the batch. Returns
+     * {@link #HALF} if the batch holds transactional messages.
+     */
     public long dueMillis(int ordinal) {
         long first = firstDueMillis();
         return first == HALF ? HALF : first + bytes.getChar(timesPosition() + ordinal * Character.BYTES);
@@ -326,14 +341,20 @@ public final class CompactBatch {
         return bytes.getLong(bodiesPosition() - Long.BYTES);
     }
 
-    /** Returns the position of the due times, or the end of the meta section if the batch has none. */
+    /**
+     * Returns the buffer position of the delayed messages' delivery times, which directly precede the bodies. If the
+     * batch has no such times, returns the position of the bodies.
+     */
     private int timesPosition() {
         return isPending()
                 ? bodiesPosition() - Long.BYTES - (firstDueMillis() == HALF ? 0 : count() * Character.BYTES)
                 : bodiesPosition();
     }
 
-    /** Returns a copy without due times for delivery to consumers, which may not support that section. */
+    /**
+     * Returns a copy of the batch without the delivery times of its delayed messages. Consumers get this copy, because
+     * they may not be able to parse those times.
+     */
     public ByteBuffer withoutTimes() {
         int headBytes = timesPosition() - start;
         int flags = bytes.get(start + FLAGS_AT) & ~FLAG_TIMES;
@@ -346,8 +367,8 @@ public final class CompactBatch {
     }
 
     /**
-     * Returns whether the messages have message groups. Either all messages of a batch have a message group, or none
-     * does.
+     * Returns whether the messages have message groups (FIFO ordering keys). Either all messages of a batch have a
+     * message group, or none does.
      */
     public boolean hasGroups() {
         return (bytes.get(start + FLAGS_AT) & FLAG_GROUPS) != 0;
@@ -366,7 +387,10 @@ public final class CompactBatch {
         return bytes.getInt(start + BODIES_BYTES_AT);
     }
 
-    /** Returns the size of the meta section, which is everything between the header and the bodies. */
+    /**
+     * Returns the size of the batch's metadata section, which lies between the header and the bodies and holds the body
+     * lengths and message attributes.
+     */
     public int metaBytes() {
         return bytes.getInt(start + META_BYTES_AT);
     }
@@ -376,7 +400,10 @@ public final class CompactBatch {
         return end - start;
     }
 
-    /** Returns the encoded batch. The attribute positions of a {@link CompactBatchCursor} refer to this buffer. */
+    /**
+     * Returns the whole encoded batch. The positions of properties, tags and keys that a {@link CompactBatchCursor}
+     * reports refer to this buffer.
+     */
     public ByteBuffer bytes() {
         return bytes.duplicate();
     }
@@ -422,7 +449,10 @@ public final class CompactBatch {
         return new CompactBatchCursor(this);
     }
 
-    /** Writes the ID of a message as {@link MessageIdFormatter#LENGTH} ASCII characters. */
+    /**
+     * Writes the ID of the message at index {@code ordinal} into the array, as {@link MessageIdFormatter#LENGTH} ASCII
+     * characters.
+     */
     public void writeMessageId(int ordinal, byte[] target, int at) {
         MessageIdFormatter.write(producer(), idSeconds(), idCounter() + ordinal, target, at);
     }

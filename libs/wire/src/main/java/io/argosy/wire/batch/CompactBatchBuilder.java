@@ -28,12 +28,18 @@ public final class CompactBatchBuilder {
     private int bodiesBytes;
     private int count;
 
-    /** The common length of all bodies, or -1 before the first message. Unused once the lengths differ. */
+    /**
+     * The length that all message bodies added so far have in common, or -1 before the first message. Unused once two
+     * bodies differ in length.
+     */
     private int uniformLength = -1;
 
     private boolean differ;
 
-    /** The body lengths as varints, recorded only once they differ. */
+    /**
+     * The length of each message body, as varints. They are recorded only once two bodies differ in length, because a
+     * batch of equal-sized bodies stores a single length.
+     */
     private final ProtoBuffer lengths = new ProtoBuffer();
 
     private final ProtoBuffer attributes = new ProtoBuffer();
@@ -43,8 +49,10 @@ public final class CompactBatchBuilder {
     private final BatchDueTimeEncoder times = new BatchDueTimeEncoder();
 
     /**
-     * @param bodies the buffer for the bodies, which is replaced by a larger array when it is full
-     * @param bornHost the name of this host, which can be empty
+     * Creates a builder for an empty batch.
+     *
+     * @param bodies the buffer for the message bodies, which is replaced by a larger array when it is full
+     * @param bornHost the name of the producer's host, which can be empty
      */
     public CompactBatchBuilder(byte[] bodies, String bornHost) {
         this.bodies = bodies;
@@ -111,17 +119,18 @@ public final class CompactBatchBuilder {
     }
 
     /**
-     * Returns whether a message with this due time can be added. A batch holds either only half (uncommitted
-     * transactional) messages, or only delayed messages that are due within one second of each other.
+     * Returns whether a message with the given delivery time can be added to this batch. Delayed messages in one batch
+     * must be due within one second of each other, and cannot be mixed with transactional messages.
      */
     public boolean acceptsDue(long millis) {
         return times.accepts(millis);
     }
 
     /**
-     * Sets the due time of the last added message. Either all messages of a batch must have a due time, or none.
+     * Sets the delivery time of the message that was added last. Either all messages of a batch must have a delivery
+     * time, or none.
      *
-     * @param millis the due time in epoch milliseconds, or {@link CompactBatch#HALF}
+     * @param millis the delivery time in epoch milliseconds, or {@link CompactBatch#HALF} for a transactional message
      */
     public void due(long millis) {
         times.add(millis);
@@ -131,7 +140,7 @@ public final class CompactBatchBuilder {
         return times.count() > 0;
     }
 
-    /** Returns the time that was passed to {@link #due} for a message. */
+    /** Returns the delivery time that was set with {@link #due} for the message at the given index in the batch. */
     public long dueMillis(int ordinal) {
         return times.get(ordinal);
     }
@@ -166,12 +175,18 @@ public final class CompactBatchBuilder {
         return count;
     }
 
-    /** Returns the backing array of the bodies. A sealed batch still uses this array unless it was compressed. */
+    /**
+     * Returns the array that holds the message bodies. The encoded batch shares this array unless its bodies were
+     * compressed.
+     */
     public byte[] array() {
         return bodies;
     }
 
-    /** Returns the uncompressed size of the encoded batch, excluding the length prefixes of its sections. */
+    /**
+     * Returns the approximate size of the encoded batch before compression. The few bytes of varint length prefixes in
+     * its metadata are not counted.
+     */
     public int sizeBytes() {
         return CompactBatch.HEADER_BYTES
                 + bornHost.length
@@ -198,9 +213,9 @@ public final class CompactBatchBuilder {
     }
 
     /**
-     * Encodes the batch, and compresses the bodies if that makes them smaller. Pending messages are never compressed,
-     * because they are read individually. No message may be added afterward, but the batch can be sealed again with
-     * other header fields.
+     * Encodes the batch, and compresses the bodies if that makes them smaller. Delayed and transactional messages are
+     * never compressed, because the broker reads them individually. No message may be added afterward, but this method
+     * can be called again with other header fields.
      */
     public SealedBatch seal(HeaderFields labels, BodyCompressionCodec wanted) {
         if (count == 0) {
@@ -265,9 +280,9 @@ public final class CompactBatchBuilder {
     }
 
     /**
-     * An encoded batch. The head and the bodies are separate arrays, which avoids copying the bodies.
+     * An encoded batch in two arrays, so that the message bodies need not be copied behind the header.
      *
-     * @param head the header and the meta section
+     * @param head everything before the bodies: the header and the metadata section
      * @param bodies an array that starts with the possibly compressed bodies
      */
     @SuppressWarnings("ArrayRecordComponent") // The arrays are not copied, and instances are never compared.

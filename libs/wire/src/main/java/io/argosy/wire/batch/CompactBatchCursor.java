@@ -3,8 +3,9 @@ package io.argosy.wire.batch;
 import java.nio.ByteBuffer;
 
 /**
- * Iterates over the messages of a batch. Body positions refer to {@link CompactBatch#openBodies}, and attribute
- * positions to {@link CompactBatch#bytes}. Not thread-safe.
+ * Iterates over the messages of a batch, and reports where each message's data lies. Body positions refer to the buffer
+ * from {@link CompactBatch#openBodies}. The positions of properties, tags and keys refer to the buffer from
+ * {@link CompactBatch#bytes}. Not thread-safe.
  */
 public final class CompactBatchCursor {
 
@@ -106,7 +107,10 @@ public final class CompactBatchCursor {
         return bodyLength;
     }
 
-    /** Returns the position of the {@code user_properties} entries, which is undefined if their length is 0. */
+    /**
+     * Returns the position in the encoded batch of the current message's user properties, in protobuf encoding. The
+     * result is undefined if the message has none.
+     */
     public int propertiesPosition() {
         return propertiesPosition;
     }
@@ -116,8 +120,8 @@ public final class CompactBatchCursor {
     }
 
     /**
-     * Returns the position of the {@code tag}, {@code keys} and {@code message_group} fields, which is undefined if
-     * their length is 0.
+     * Returns the position in the encoded batch of the current message's tag, keys and message group, in protobuf
+     * encoding. The result is undefined if the message has none of them.
      */
     public int systemPosition() {
         return systemPosition;

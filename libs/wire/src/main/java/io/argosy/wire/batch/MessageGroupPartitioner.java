@@ -6,26 +6,36 @@ import java.util.List;
 
 /**
  * Chooses the queue for a message group, which is the ordering key of FIFO messages. The queue is the key's unsigned
- * {@link BytesHash#ofTag hash}, modulo the number of queues that the topic uses for message groups in this broker
+ * {@link BytesHash#ofTag hash}, modulo the number of queues over which the topic spreads message groups in one broker
  * group. That number can be lower than the topic's queue count.
  *
  * <p>A producer learns the number from an extension field in each SendMessage response for a FIFO topic. Only a leader
- * that accepts message groups in compact batches sets that field. A producer sends single messages until it has seen
- * the field, so it never sends a batch that the server cannot read.
+ * that accepts FIFO messages in the Argosy client's batch format sets that field. A producer sends messages
+ * individually until it has seen the field, so it never sends a batch that the server cannot read.
  */
 public final class MessageGroupPartitioner {
 
-    /** The number of the varint extension field in {@code SendMessageResponse}. */
+    /**
+     * The protobuf field number of Argosy's varint extension to {@code SendMessageResponse}, which holds the number of
+     * queues over which a FIFO topic spreads its message groups.
+     */
     public static final int FIELD = 1001;
 
     private MessageGroupPartitioner() {}
 
-    /** @param queues the number of queues used for message groups; must be positive */
+    /**
+     * Returns the index of the queue for the message group (FIFO ordering key) with the given hash.
+     *
+     * @param queues the number of queues over which the topic spreads message groups; must be positive
+     */
     public static int queueOf(int groupHash, int queues) {
         return Integer.remainderUnsigned(groupHash, queues);
     }
 
-    /** Returns the number of queues used for message groups, or 0 if the response does not report it. */
+    /**
+     * Reads from a send response the number of queues over which the FIFO topic spreads its message groups. Returns 0
+     * if the response does not report it.
+     */
     public static int queueCountIn(SendMessageResponse answer) {
         UnknownFieldSet.Field field = answer.getUnknownFields().getField(FIELD);
         List<Long> told = field.getVarintList();

@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 
 /**
- * Encodes message IDs in RocketMQ's format: 34 uppercase hex digits for the version (1), 6 bytes of origin, 2 bytes of
- * process, 4 bytes of seconds since 2021 and 4 bytes of sequence. RocketMQ's clients use the MAC address and process
- * ID, which are equal in many containers. Argosy uses the 8-byte random producer ID instead.
+ * Encodes message IDs in RocketMQ's format, which is 17 bytes as 34 uppercase hex digits: the format version (1 byte),
+ * the origin (8), the seconds since 2021 (4) and a counter (4). As the origin, RocketMQ's clients use their MAC address
+ * (6) and process ID (2), which are the same in many containers. Argosy uses the random producer ID instead.
  */
 public final class MessageIdFormatter {
 
@@ -29,7 +29,7 @@ public final class MessageIdFormatter {
         return (EPOCH_SECONDS + Integer.toUnsignedLong(seconds)) * 1000;
     }
 
-    /** Writes an id as ASCII. */
+    /** Writes a message ID into the array as 34 ASCII hex digits. */
     public static void write(long producer, int seconds, int counter, byte[] target, int at) {
         target[at] = '0';
         target[at + 1] = '1';

@@ -7,8 +7,8 @@ import java.util.Base64;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes recall handles, with which a producer cancels a delayed message. The broker creates the handle of a single
- * message, and the client creates the handles of batched messages on demand.
+ * Encodes recall handles, the tokens with which a producer cancels a delayed message. For a message that was sent
+ * individually, the broker creates the handle. For messages sent in a batch, the client creates the handles on demand.
  *
  * <p>A handle is the URL-safe Base64 of these fields, with sizes in bytes: version (1), topic ID (4), due time (8),
  * ticket (8; the number by which the broker identifies the delayed message), length of the broker group name (1), that
@@ -46,7 +46,10 @@ public final class RecallHandleCodec {
                 .encodeToString(bytes.putInt(checksum(bytes.array())).array());
     }
 
-    /** Returns the CRC-32C of all but the last four bytes. */
+    /**
+     * Computes the checksum of a binary recall handle: the CRC-32C of all but the last four bytes, which hold the
+     * checksum itself.
+     */
     public static int checksum(byte[] bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, bytes.length - 4);

@@ -51,7 +51,10 @@ final class VarintReader {
         }
     }
 
-    /** Returns the end of a section of the given length that starts at the current position. */
+    /**
+     * Returns the position that lies {@code lengthBytes} after the current one, without advancing. Marks the input as
+     * malformed if that position is beyond the end of the range.
+     */
     int section(int lengthBytes) {
         if (malformed || lengthBytes > end - at) {
             malformed = true;

@@ -25,7 +25,11 @@ public final class OutboundProduceRequest {
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     private record Part(byte[] head, SealedBatch batch) {}
 
-    /** @param correlation the correlation ID of the first batch; the other batches have consecutive IDs */
+    /**
+     * Creates a request that sends the batches to one topic.
+     *
+     * @param correlation the correlation ID of the first batch; the other batches have consecutive IDs
+     */
     public OutboundProduceRequest(long correlation, String topic, List<SealedBatch> batches) {
         byte[] name = topic.getBytes(StandardCharsets.UTF_8);
         this.head = written(

@@ -34,7 +34,8 @@ public final class AliasingMarshaller<T extends Message> implements MethodDescri
     @SuppressWarnings("unchecked") // The prototype's parser returns messages of the prototype's class.
     public T parse(InputStream stream) {
         try {
-            // Protobuf aliases only input that it knows to be immutable.
+            // Wrap the array in a ByteString, because protobuf returns views instead of copies only for input that it
+            // knows to be immutable.
             CodedInputStream in =
                     UnsafeByteOperations.unsafeWrap(readFully(stream)).newCodedInput();
             in.enableAliasing(true);
@@ -73,7 +74,7 @@ public final class AliasingMarshaller<T extends Message> implements MethodDescri
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The prototype's class is T's.
+    @SuppressWarnings("unchecked") // The prototype is an instance of T.
     public Class<T> getMessageClass() {
         return (Class<T>) prototype.getClass();
     }

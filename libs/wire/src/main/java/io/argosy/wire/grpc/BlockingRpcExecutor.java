@@ -32,7 +32,10 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
 
     private static final Context.Key<String> CALLER = Context.key("argosy-caller-of-threads");
 
-    /** The running and queued calls of one caller. Guarded by {@code shares}. */
+    /**
+     * The number of one caller's tasks in the thread pool, and its further tasks that wait because it has reached its
+     * limit of threads. Guarded by {@code shares}.
+     */
     private static final class CallerQueue {
         private final Deque<Runnable> waiting = new ArrayDeque<>();
         private int running;
@@ -45,6 +48,8 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
     private final String rejection;
 
     /**
+     * Creates a pool of {@code count} threads.
+     *
      * @param name the prefix of the thread names
      * @param waitingMax the maximum number of queued calls; further calls are rejected
      */
@@ -57,8 +62,8 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
     }
 
     /**
-     * Returns a context that attributes calls to the given caller. One caller can use at most half of the threads, and
-     * its further calls queue behind those of other callers, so that its slow calls cannot starve them.
+     * Returns a gRPC context in which calls count against the given caller's limit of half of the pool's threads. Calls
+     * beyond that limit queue behind those of other callers, so that one caller's slow calls cannot starve the others.
      */
     public static Context inShareOf(String caller, Context context) {
         return context.withValue(CALLER, caller);
@@ -72,7 +77,10 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
                     "not for streams: " + call.getMethodDescriptor().getFullMethodName());
         }
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-            /** Moves the handler to the pool when the request is complete, which is when gRPC would run it. */
+            /**
+             * Runs the call's handler on the thread pool instead of the network thread. gRPC invokes a unary handler
+             * from this callback, once the request is complete.
+             */
             @Override
             public void onHalfClose() {
                 try {

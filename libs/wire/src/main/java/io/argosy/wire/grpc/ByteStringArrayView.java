@@ -35,8 +35,8 @@ public final class ByteStringArrayView extends ByteOutput {
         lastPart = ByteBuffer.wrap(array, offset, length).slice();
     }
 
-    // Ignores the bytes, because only an array passed to {@code writeLazy} may be retained. {@link #of} then falls back
-    // to a read-only buffer.
+    // This method and the three below ignore their bytes, because only a byte array passed to the other writeLazy
+    // overload may be retained. The method of() then falls back to a read-only buffer.
 
     @Override
     public void writeLazy(ByteBuffer part) {}

@@ -9,8 +9,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * An outbound gRPC message of known size that writes itself directly into the network buffers. In-process transports
- * read the stream instead, which makes a copy.
+ * An outbound gRPC message of known size that writes itself directly into the network buffers. gRPC's in-process
+ * transport reads it as an ordinary input stream instead, which costs one copy.
  */
 public final class DrainableMessageStream extends InputStream implements Drainable, KnownLength {
 
@@ -24,11 +24,15 @@ public final class DrainableMessageStream extends InputStream implements Drainab
 
     private final int sizeBytes;
     private final Content content;
-    // A copy of the content, created only if the stream is read instead of drained.
+    // A copy of the message, created only if gRPC calls read() instead of drainTo().
     private InputStream bytes = DRAINED;
     private boolean started;
 
-    /** @param sizeBytes the exact number of bytes that the content writes */
+    /**
+     * Creates a stream for a message that {@code content} writes on demand.
+     *
+     * @param sizeBytes the exact number of bytes that the content writes
+     */
     public DrainableMessageStream(int sizeBytes, Content content) {
         this.sizeBytes = sizeBytes;
         this.content = content;

@@ -10,8 +10,8 @@ public final class EventLoops {
     private EventLoops() {}
 
     /**
-     * Returns the Netty event loop that the calling thread runs, or empty if this is not a network thread. A submitted
-     * task runs after the loop has handled the input of its current iteration.
+     * Returns the Netty event loop of the calling thread, or empty if the caller is not a network thread. A task
+     * submitted to that loop runs after the loop has handled the socket input of its current iteration.
      */
     public static Optional<Executor> current() {
         return Optional.ofNullable(ThreadExecutorMap.currentExecutor());

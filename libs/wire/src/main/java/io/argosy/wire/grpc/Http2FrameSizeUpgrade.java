@@ -18,8 +18,8 @@ public final class Http2FrameSizeUpgrade {
     public static final int FRAME_BYTES = 256 << 10;
 
     /**
-     * The maximum memory that a partly received frame can occupy: the frame itself, plus the remainders of the first
-     * and last read buffer that contain it.
+     * The maximum memory that a partly received HTTP/2 frame can keep allocated. That is three times the frame size,
+     * because the first and the last socket read buffer may each hold only a small part of the frame.
      */
     public static final int RETAINED_BYTES_MAX = 3 * FRAME_BYTES;
 
@@ -44,8 +44,8 @@ public final class Http2FrameSizeUpgrade {
     }
 
     /**
-     * Prepares a connection so that large frames can be enabled later. Must be called before the first read, because
-     * Netty then fixes how it sizes the connection's read buffers.
+     * Prepares a connection so that large HTTP/2 frames can be enabled later. Must be called before the connection's
+     * first read, after which Netty no longer lets the sizing of read buffers be replaced.
      */
     public static Http2FrameSizeUpgrade prepare(Channel channel, Http2ConnectionHandler http2) {
         Http2FrameSizeUpgrade frames = new Http2FrameSizeUpgrade(channel, http2);
@@ -53,7 +53,10 @@ public final class Http2FrameSizeUpgrade {
         return frames;
     }
 
-    /** Enables large frames on a connection that has started a call. Any thread may call this, also repeatedly. */
+    /**
+     * Raises the connection's maximum HTTP/2 frame size and socket read size. The connection must already have started
+     * a gRPC call. May be called on any thread, and more than once.
+     */
     public void enable() {
         channel.eventLoop().execute(() -> {
             ChannelHandlerContext context = channel.pipeline().context(http2);
@@ -74,7 +77,10 @@ public final class Http2FrameSizeUpgrade {
         return new AdaptiveCalculator(64, 2 << 10, bytesMax);
     }
 
-    /** Adapts the read buffer to the traffic as Netty's default does, but with an upper limit that can change. */
+    /**
+     * Sizes a connection's socket read buffers according to its recent traffic, as Netty's default allocator does, but
+     * with a maximum size that can be raised later.
+     */
     private final class ReadSizes extends DefaultMaxMessagesRecvByteBufAllocator {
 
         ReadSizes() {

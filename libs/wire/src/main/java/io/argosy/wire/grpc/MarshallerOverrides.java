@@ -18,8 +18,8 @@ public final class MarshallerOverrides {
     private MarshallerOverrides() {}
 
     /**
-     * Returns the method with an {@link AliasingMarshaller} for requests and responses. Callers should cache the
-     * result.
+     * Returns a copy of the gRPC method that parses requests and responses without copying their bytes fields
+     * ({@link AliasingMarshaller}). Callers should cache the result.
      */
     public static <Q, A> MethodDescriptor<Q, A> aliasing(MethodDescriptor<Q, A> method) {
         return method.toBuilder(
@@ -28,21 +28,28 @@ public final class MarshallerOverrides {
                 .build();
     }
 
-    /** Returns the method with raw bytes as requests and responses. Callers should cache the result. */
+    /**
+     * Returns a copy of the gRPC method whose requests and responses are unparsed bytes. Callers should cache the
+     * result.
+     */
     public static MethodDescriptor<ByteString, ByteString> raw(MethodDescriptor<?, ?> method) {
         return method.toBuilder(RawBytesMarshaller.INSTANCE, RawBytesMarshaller.INSTANCE)
                 .build();
     }
 
-    /** Returns the service with {@link AliasingMarshaller} on every method. */
+    /**
+     * Returns a copy of the gRPC service whose methods parse messages without copying their bytes fields
+     * ({@link AliasingMarshaller}).
+     */
     public static ServerServiceDefinition aliasing(ServerServiceDefinition service) {
         return withRawMethods(service, Map.of());
     }
 
     /**
-     * Returns the service with raw-byte handlers for some methods and {@link AliasingMarshaller} on the others.
+     * Returns a copy of the gRPC service in which the given methods are served by handlers that work on unparsed bytes.
+     * All other methods use an {@link AliasingMarshaller}.
      *
-     * @param rawHandlers the raw-byte handlers, keyed by generated method descriptor
+     * @param rawHandlers the handlers for unparsed bytes, keyed by generated method descriptor
      * @throws IllegalArgumentException if a handler is given for a method that the service lacks
      */
     public static ServerServiceDefinition withRawMethods(

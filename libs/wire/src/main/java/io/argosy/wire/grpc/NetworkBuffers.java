@@ -8,10 +8,10 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 
 /**
- * The buffer pool and the write size of connections that carry batches.
+ * Configures the Netty buffer pool and write buffer limits for gRPC connections that carry message batches.
  *
- * <p>gRPC's own pool has chunks of 2 MiB and frees a chunk as soon as it is empty. With messages of 1 MiB it therefore
- * allocates and zeroes direct memory all the time.
+ * <p>gRPC's own pool allocates memory in chunks of 2 MiB and frees a chunk as soon as it is empty. With messages of 1
+ * MiB, that pool would allocate and zero direct memory all the time.
  */
 public final class NetworkBuffers {
 
@@ -22,21 +22,25 @@ public final class NetworkBuffers {
      */
     private static final int CHUNK_ORDER = 11;
 
-    /** The maximum number of arenas in Netty's buffer pool. It is low because each arena in use retains one chunk. */
+    /**
+     * The maximum number of arenas (independently locked sub-pools) in Netty's buffer pool. It is low because each
+     * arena in use keeps at least 16 MiB of memory allocated.
+     */
     private static final int ARENAS_MAX = 4;
 
     private static final ByteBufAllocator POOL = newPool();
 
     /**
-     * Netty's write buffer watermarks. HTTP/2 passes at most the high watermark to the socket at a time, and Netty's
-     * default is only 64 KiB.
+     * Netty's write buffer watermarks, raised for throughput. HTTP/2 passes at most the high watermark to the socket at
+     * a time, and Netty's default is only 64 KiB.
      */
     private static final WriteBufferWaterMark WRITE_MARKS = new WriteBufferWaterMark(256 << 10, 512 << 10);
 
     private NetworkBuffers() {}
 
     private static ByteBufAllocator newPool() {
-        // Netty's default has two arenas for each core, and fewer if direct memory is scarce.
+        // Use a quarter of Netty's default number of arenas (sub-pools). That default is two per core, or fewer if
+        // direct memory is scarce.
         int arenas = Math.min(ARENAS_MAX, PooledByteBufAllocator.defaultNumDirectArena() / 4);
         if (arenas == 0) {
             return PooledByteBufAllocator.DEFAULT;

@@ -26,8 +26,8 @@ public final class PeerEndpoints {
     private static final long KEEP_ALIVE_SECONDS = 10;
 
     /**
-     * The minimum ping interval that a server permits, which is half of the clients' interval to allow for clock drift.
-     * A gRPC server closes a connection after the third early ping.
+     * The shortest interval at which a server allows keepalive pings. It is half of the interval that clients use, to
+     * allow for clock drift, because a gRPC server closes a connection after the third early ping.
      */
     public static final long PERMITTED_PING_SECONDS = KEEP_ALIVE_SECONDS / 2;
 
@@ -57,7 +57,8 @@ public final class PeerEndpoints {
     private static final class RootContextInterceptor implements ClientInterceptor {
         @Override
         public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-            // Both newCall and start capture the current context.
+            // Switch to the root context for both newCall and start, because each of them captures the current gRPC
+            // context.
             return new SimpleForwardingClientCall<>(inRoot(() -> next.newCall(method, options))) {
                 @Override
                 public void start(Listener<A> answers, Metadata headers) {
@@ -77,8 +78,9 @@ public final class PeerEndpoints {
     }
 
     /**
-     * Returns a builder for a channel that has one connection at a time. Its calls do not inherit the cancellation of
-     * the request being served. Callbacks run on network threads and must not block.
+     * Returns a builder for a gRPC channel to another process of the cluster, with one connection at a time. A call
+     * made while serving a request is not canceled when that request ends. Callbacks run on network threads and must
+     * not block.
      *
      * @param inboundBytesMax the maximum size of a received message
      */

@@ -26,7 +26,7 @@ public final class ProtobufFieldLimit {
     /** The maximum number of strings, nested messages and list elements in one request. */
     public static final int FIELDS_MAX = 500_000;
 
-    /** The reason for a rejection. */
+    /** The error message for a request that has more protobuf fields than allowed. */
     public static final String EXCEEDED =
             "the request has more than " + FIELDS_MAX + " fields; split it into smaller requests";
 
@@ -57,7 +57,10 @@ public final class ProtobufFieldLimit {
         }
     }
 
-    /** Returns the service with the limit applied to every method whose requests gRPC parses. */
+    /**
+     * Returns a copy of the gRPC service that rejects requests with too many fields before parsing them. Methods that
+     * take unparsed bytes are unchanged.
+     */
     public static ServerServiceDefinition applyTo(ServerServiceDefinition service) {
         List<? extends ServerMethodDefinition<?, ?>> methods =
                 service.getMethods().stream().map(method -> applyTo(method)).toList();

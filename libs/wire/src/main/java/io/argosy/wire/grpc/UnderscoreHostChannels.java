@@ -32,7 +32,11 @@ public final class UnderscoreHostChannels {
 
     private UnderscoreHostChannels() {}
 
-    /** @param host a host name or IP address; a name is resolved again after a lost connection */
+    /**
+     * Returns a builder for a gRPC channel to the host, whose name may contain underscores.
+     *
+     * @param host a host name or IP address; a name is resolved again after a lost connection
+     */
     public static NettyChannelBuilder to(String host, int port) {
         return host.indexOf('_') < 0 ? NettyChannelBuilder.forAddress(host, port) : to(SCHEME, host, port);
     }
@@ -107,7 +111,10 @@ public final class UnderscoreHostChannels {
             this.context = args.getSynchronizationContext();
         }
 
-        /** Omits the port, which gRPC would treat as part of a host name that has an underscore. */
+        /**
+         * Returns the host name without the port. If the name has an underscore, gRPC would treat an appended port as
+         * part of the name.
+         */
         @Override
         public String getServiceAuthority() {
             return host;

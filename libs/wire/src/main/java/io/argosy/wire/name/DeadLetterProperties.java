@@ -17,8 +17,8 @@ public final class DeadLetterProperties {
     public static final String FAILURE = "DLQ_FAILURE";
 
     /**
-     * The consumer's error with numbers, IDs and addresses masked. Dead-letter messages are grouped and selected for
-     * redrive by this value.
+     * The property that holds the consumer's error text with numbers, IDs and addresses masked, so that similar errors
+     * are equal. Operators use it to group dead-letter messages and to select which ones to redrive (republish).
      */
     public static final String FAILURE_KIND = "DLQ_FAILURE_KIND";
 
@@ -28,14 +28,15 @@ public final class DeadLetterProperties {
     public static final String ORIGIN_OFFSET = "DLQ_ORIGIN_OFFSET";
 
     /**
-     * The retry topic of the consumer group, if the message came through it. A redrive then writes to the retry topic and
-     * not to the origin topic: consumers can write to their retry topic, so they may have forged the message.
+     * The property that names the consumer group's retry topic, if the message came through that topic. A redrive then
+     * republishes the message there instead of to its origin topic. The reason is that consumers can write to their
+     * retry topic, and so may have forged the message.
      */
     public static final String RETRY_TOPIC = "DLQ_RETRY_TOPIC";
 
     /**
-     * The number of times that the message was redriven. A dead-letter message with this property failed again after a
-     * redrive.
+     * The property that counts how often the message was redriven (republished from the dead-letter queue). A
+     * dead-letter message with this property has failed again after a redrive.
      */
     public static final String REDRIVES = "DLQ_RETURNS";
 
@@ -43,7 +44,10 @@ public final class DeadLetterProperties {
     public static final Set<String> ORIGIN =
             Set.of(ORIGIN_TOPIC, ORIGIN_MESSAGE_ID, ORIGIN_QUEUE, ORIGIN_OFFSET, RETRY_TOPIC);
 
-    /** The properties that a redrive removes from a message. */
+    /**
+     * The properties that are removed from a dead-letter message when it is redriven (republished for another
+     * delivery).
+     */
     public static final Set<String> REMOVED_ON_REDRIVE = Stream.concat(
                     ORIGIN.stream(), Stream.of(REASON, ATTEMPTS, FAILURE, FAILURE_KIND))
             .collect(Collectors.toUnmodifiableSet());

@@ -6,13 +6,16 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The set of client namespaces that the cluster isolates. Topic {@code t} in the isolated namespace {@code N} has the
- * full name {@code N%t}, as in RocketMQ's remoting clients, and the same applies to consumer groups. All other
- * namespaces share one set of names. Immutable.
+ * The set of client namespaces that the cluster isolates, which means that each has its own topics and consumer groups.
+ * Topic {@code t} in the isolated namespace {@code N} has the full name {@code N%t}, as in RocketMQ's remoting clients,
+ * and the same applies to consumer groups. Clients in any other namespace share one set of names. Immutable.
  */
 public final class Namespaces {
 
-    /** The empty set, with which all clients share the same names. */
+    /**
+     * The instance for a cluster that isolates no namespace, so that all clients share the same topic and consumer
+     * group names.
+     */
     public static final Namespaces NONE = new Namespaces(Set.of());
 
     private static final char SEPARATOR = '%';
@@ -45,20 +48,26 @@ public final class Namespaces {
         return isolated.isEmpty();
     }
 
-    /** Returns the namespace if it is isolated, and otherwise an empty string. */
+    /**
+     * Returns the given namespace if the cluster keeps its topics and consumer groups apart from all others. Otherwise
+     * returns an empty string.
+     */
     public String isolated(String namespace) {
         return isolated.contains(namespace) ? namespace : "";
     }
 
-    /** Returns the full name of a topic or consumer group that a client in the namespace refers to. */
+    /**
+     * Returns the name under which the cluster stores a topic or consumer group that a client in the given namespace
+     * refers to. It has a namespace prefix only if the cluster isolates that namespace.
+     */
     public String full(String namespace, String name) {
         return join(isolated(namespace), name);
     }
 
     /**
-     * Adds the namespace to a name.
+     * Prefixes a topic or consumer group name with a namespace, as in {@code N%t}.
      *
-     * @param apart the client's isolated namespace, or empty if it has none
+     * @param apart the client's namespace if the cluster isolates it, or empty to leave the name unchanged
      * @param name the name, which may already include the namespace
      */
     public static String join(String apart, String name) {
@@ -68,7 +77,10 @@ public final class Namespaces {
                 : name.substring(0, at) + apart + SEPARATOR + name.substring(at);
     }
 
-    /** Removes the namespace from a full name, which reverses {@link #join}. */
+    /**
+     * Removes the prefix of the namespace {@code apart} from a topic or consumer group name, which reverses
+     * {@link #join}.
+     */
     public static String strip(String apart, String full) {
         int at = begin(full);
         return !apart.isEmpty() && isWithin(apart, full, at)
@@ -76,7 +88,10 @@ public final class Namespaces {
                 : full;
     }
 
-    /** Returns the isolated namespace that a full name belongs to, or an empty string. */
+    /**
+     * Returns the namespace prefix of a topic or consumer group name. Returns an empty string if the name has none, or
+     * the cluster does not isolate that namespace.
+     */
     public String of(String full) {
         int begin = begin(full);
         String namespace = full.substring(begin, Math.max(begin, full.indexOf(SEPARATOR, begin)));
@@ -88,7 +103,10 @@ public final class Namespaces {
         return name.length() > end && name.charAt(end) == SEPARATOR && name.startsWith(apart, at);
     }
 
-    /** Returns the position of the namespace in a name, which is after any dead-letter or retry prefix. */
+    /**
+     * Returns the index at which a namespace prefix would start in the name: after {@code %DLQ%} or {@code %RETRY%} if
+     * the name starts with one of them, and otherwise 0.
+     */
     private static int begin(String name) {
         if (name.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
             return ResourceNames.DEAD_LETTER_PREFIX.length();

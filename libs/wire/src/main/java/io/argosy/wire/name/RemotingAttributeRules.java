@@ -5,14 +5,15 @@ import io.argosy.wire.name.MessageAttributeRules.Violation;
 import java.util.Optional;
 
 /**
- * The rules for the tag, keys and properties of a message from a remoting producer. They are wider than {@link
- * MessageAttributeRules}, because RocketMQ stores such messages and every kind of consumer can read them.
+ * Validates the tag, keys and properties of a message from a remoting producer. The rules are more permissive than
+ * {@link MessageAttributeRules}, because Apache RocketMQ accepts such messages and every kind of consumer can read
+ * them.
  */
 public final class RemotingAttributeRules {
 
     /**
-     * The maximum size of all properties as the client encodes them. A remoting consumer can read 32 KiB, including the
-     * properties that the broker adds on delivery, retry and dead-lettering.
+     * The maximum size of a message's properties as the producer encodes them. It is below the 32 KiB that a remoting
+     * consumer can read, to leave room for the properties that the broker adds on delivery, retry and dead-lettering.
      */
     public static final int BYTES_MAX = 30 << 10;
 
@@ -32,7 +33,11 @@ public final class RemotingAttributeRules {
         return characters(key, Code.ILLEGAL_MESSAGE_KEY, "a message key");
     }
 
-    /** @param bytes UTF-8 bytes of the properties, tag and keys */
+    /**
+     * Validates the total size of a message's attributes, for which retry topics have a higher limit.
+     *
+     * @param bytes the UTF-8 size of the properties, tag and keys
+     */
     public static Optional<Violation> size(String topic, long bytes) {
         int max = ResourceNames.isRetryTopic(topic) ? RETRY_BYTES_MAX : BYTES_MAX;
         return bytes > max

@@ -15,11 +15,15 @@ public final class ResourceNames {
     /** The prefix of a consumer group's dead-letter topic. */
     public static final String DEAD_LETTER_PREFIX = "%DLQ%";
 
-    /** The prefix of the internal consumer group that tracks which dead-letter messages have been redriven. */
+    /**
+     * The name prefix of the internal consumer group that tracks which dead-letter messages have been redriven
+     * (republished for another delivery).
+     */
     public static final String REDRIVE_PREFIX = "%REDRIVE%";
 
     /**
-     * The prefix of the retry topic of remoting consumers. Other consumers get redeliveries from the original topic.
+     * The name prefix of a consumer group's retry topic, through which remoting consumers get failed messages again.
+     * Other consumers get redeliveries from the original topic.
      */
     public static final String RETRY_PREFIX = "%RETRY%";
 
@@ -59,8 +63,8 @@ public final class ResourceNames {
     }
 
     /**
-     * Returns whether a topic with this valid name can be auto-created by its first message, so that consumers may wait
-     * for it. This includes dead-letter topics.
+     * Returns whether a topic with this name can be created automatically when its first message arrives, so that
+     * consumers may wait for it to exist. This includes dead-letter topics. The name must be valid.
      */
     public static boolean creatable(String topic) {
         return creatableBySend(topic) || isDlqTopic(topic);

@@ -52,15 +52,19 @@ public record ClientHeaders(
     public static final Metadata.Key<String> AUTHORIZATION = key("authorization");
     public static final Metadata.Key<String> DATE_TIME = key("x-mq-date-time");
     /**
-     * The user named by the client's certificate. The listener sets this header and discards any value from the client.
+     * The header with the user named in the client's TLS certificate. The server sets it when a call arrives, and
+     * discards any value that a client sent.
      */
     public static final Metadata.Key<String> CERTIFIED_USER = key("x-argosy-certified-user");
 
-    /** The issue time of the client's certificate. Only the listener sets this header. */
+    /** The header with the issue time of the client's TLS certificate. Only servers set it, never clients. */
     public static final Metadata.Key<Long> CERTIFIED_MILLIS =
             Metadata.Key.of("x-argosy-certified-since", new MillisMarshaller());
 
-    /** The time at which the call arrived. Only the listener sets this header. */
+    /**
+     * The header with the time at which the call arrived at this server. The server sets it, replacing any value that
+     * the client sent.
+     */
     public static final Metadata.Key<Long> BEGAN_MILLIS = Metadata.Key.of("x-argosy-began", new MillisMarshaller());
 
     /** Encodes a timestamp header. A malformed value, which a client may have sent, is read as 0. */
@@ -84,16 +88,22 @@ public record ClientHeaders(
         }
     }
 
-    /** Marks a forwarded call. The listener removes this header from callers that it knows are not servers. */
+    /**
+     * The header that marks a call as forwarded by another server of the cluster. The receiving server removes it if it
+     * knows that the caller is not a server.
+     */
     public static final Metadata.Key<String> FORWARDED = key("x-argosy-passed-on");
 
     /**
-     * Marks a caller on another machine with "true"; the last value applies. The listener adds this header and never
-     * removes it.
+     * The header that is "true" if the client is on another machine; if it occurs several times, the last value
+     * applies. A server adds it when such a call arrives, and never removes it.
      */
     public static final Metadata.Key<String> REMOTE = key("x-argosy-elsewhere");
 
-    /** The value of {@link #FORWARDED} for a client without TLS. Older servers never send this value. */
+    /**
+     * The value of the {@link #FORWARDED} header if the original client of a forwarded call connected without TLS.
+     * Older servers never send this value.
+     */
     private static final String PLAINTEXT = "plaintext";
 
     /** The user agent of the original client of a forwarded call. */
@@ -118,7 +128,7 @@ public record ClientHeaders(
     }
 
     /**
-     * Returns the headers with which a server forwards the call.
+     * Returns the gRPC headers with which this server forwards the client's call to another server.
      *
      * @param encrypted whether the client uses TLS
      */
@@ -137,7 +147,7 @@ public record ClientHeaders(
             metadata.put(CERTIFIED_USER, certifiedUser);
             metadata.put(CERTIFIED_MILLIS, certifiedMillis);
         }
-        // gRPC overwrites the standard user-agent header.
+        // Forward the client's user agent in a separate header, because gRPC overwrites the standard user-agent header.
         metadata.put(ORIGINAL_USER_AGENT, userAgent);
         metadata.put(FORWARDED, encrypted ? "true" : PLAINTEXT);
         metadata.put(REMOTE, Boolean.toString(remote));
@@ -157,7 +167,10 @@ public record ClientHeaders(
                                 + CLIENT_ID_CHARS_MAX));
     }
 
-    /** Returns whether this is the Node.js client, which sends no usable language header. */
+    /**
+     * Returns whether the caller is RocketMQ's Node.js client. It is recognized by its user agent, because its language
+     * header is not usable.
+     */
     public boolean node() {
         return userAgent.startsWith("grpc-node-js");
     }
@@ -166,12 +179,18 @@ public record ClientHeaders(
         return language.equals("PYTHON");
     }
 
-    /** Returns whether this is a remoting client. Its requests do not pass through gRPC, so they have no user agent. */
+    /**
+     * Returns whether the caller is a client of RocketMQ's remoting protocol. It is recognized by the missing user
+     * agent, because its requests do not pass through a gRPC library.
+     */
     public boolean remoting() {
         return userAgent.isEmpty();
     }
 
-    /** Returns whether this is the Argosy Java client, whose language header is that of RocketMQ's Java client. */
+    /**
+     * Returns whether the caller is the Argosy Java client. It is recognized by its user agent, because it sends the
+     * same language header as RocketMQ's Java client.
+     */
     public boolean argosy() {
         return userAgent.startsWith("argosy-client/");
     }

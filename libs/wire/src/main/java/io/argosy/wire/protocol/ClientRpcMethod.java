@@ -100,7 +100,10 @@ public final class ClientRpcMethod {
         return bareName();
     }
 
-    /** Returns whether parsing the request would create too many objects. Sends are scanned and never parsed. */
+    /**
+     * Returns whether parsing the request would create too many objects. Always false for SendMessage, whose requests
+     * the broker scans without parsing them into objects.
+     */
     public boolean hasTooManyFields(ByteString bytes) {
         return this != SEND_MESSAGE && ProtobufFieldLimit.isExceeded(request.getDescriptorForType(), bytes);
     }
@@ -132,8 +135,9 @@ public final class ClientRpcMethod {
     }
 
     /**
-     * Copies the receipt handle into the error response. The Java and Go clients adopt the returned handle before they
-     * check the status, so an empty handle would lose the message.
+     * Copies the request's receipt handle, which identifies a delivered message, into the error response. RocketMQ's
+     * Java and Go clients replace their handle with the returned one before they check the status. With an empty
+     * handle, they could no longer acknowledge the message.
      */
     private static void keepHandle(Message.Builder answer, ByteString rejected) {
         try {

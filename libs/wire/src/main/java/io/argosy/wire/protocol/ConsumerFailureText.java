@@ -10,20 +10,24 @@ import java.util.regex.Pattern;
 
 /**
  * Formats the reason for a consumer's negative acknowledgment: the exception's class and message, as one line of
- * bounded length. The text is sent in an extension field of ChangeInvisibleDuration, which other servers ignore.
+ * bounded length. The text is sent in an Argosy extension field of the ChangeInvisibleDuration request, which Apache
+ * RocketMQ servers ignore.
  */
 public final class ConsumerFailureText {
 
     public static final int CHARS_MAX = 300;
 
     /**
-     * The maximum length of a normalized failure text, by which similar failures are grouped ({@link #kind}). It is
-     * well below {@link #CHARS_MAX}, so that two long texts still compare equal when numbers of different lengths
-     * caused them to be truncated at different points.
+     * The maximum length of a failure text after {@link #kind} has masked its numbers to group similar failures. Texts
+     * that differ only in the length of their numbers are cut at different words by {@link #CHARS_MAX}. Cutting them
+     * again at this much lower length makes them equal.
      */
     private static final int KIND_CHARS_MAX = 200;
 
-    /** The number of the extension field, far from the numbers that the public protocol uses. */
+    /**
+     * The protobuf field number under which the failure text is added to a ChangeInvisibleDuration request. It is far
+     * from the numbers that RocketMQ's protocol uses.
+     */
     private static final int FIELD = 7001;
 
     /** The maximum number of causes to follow, because a cause chain can be cyclic. */
@@ -33,7 +37,10 @@ public final class ConsumerFailureText {
 
     private static final Pattern CONTROL_CHARACTERS = Pattern.compile("\\p{Cc}+");
 
-    /** Matches a UUID, whose parts may have no digit, or any other word that contains a digit. */
+    /**
+     * The pattern of a number or ID to mask in a failure text: a UUID, or any word that contains a digit. UUIDs need
+     * their own alternative because some of their parts may consist only of letters.
+     */
     private static final String NUMBER =
             "(?:\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}|[A-Za-z]*+\\d\\p{Alnum}*+)";
 
@@ -89,7 +96,7 @@ public final class ConsumerFailureText {
             return "";
         }
         ByteString bytes = sent.get(0);
-        // A character takes at most four bytes in UTF-8.
+        // Decode only as many bytes as the truncated text can need. A character takes at most four bytes in UTF-8.
         return inOneLine(
                 bytes.substring(0, Math.min(bytes.size(), 4 * (CHARS_MAX + 1))).toStringUtf8());
     }

@@ -35,7 +35,10 @@ public final class OffsetClient {
         this.group = group;
     }
 
-    /** Returns the timeout of an offset request, which allows attempts on several servers. */
+    /**
+     * Returns the overall timeout of an offset request. It is three times the timeout of one attempt, so that several
+     * servers can be tried.
+     */
     public Duration defaultTimeout() {
         return link.settings().requestTimeout().multipliedBy(3);
     }
@@ -78,7 +81,10 @@ public final class OffsetClient {
         });
     }
 
-    /** Looks up an offset of the queue. The time is used only with the TIMESTAMP policy. */
+    /**
+     * Looks up the queue's first offset, its end offset, or its offset at a given time, as {@code policy} selects.
+     * {@code time} is used only with the TIMESTAMP policy.
+     */
     public CompletableFuture<Long> query(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
         var request =
                 QueryOffsetRequest.newBuilder().setMessageQueue(proto(queue)).setQueryOffsetPolicy(policy);
@@ -96,7 +102,10 @@ public final class OffsetClient {
                 .thenApply(QueryOffsetResponse::getOffset);
     }
 
-    /** Returns the offset at which to resume: the committed offset, or the oldest retained one if that is higher. */
+    /**
+     * Returns the offset at which the consumer group resumes reading the queue: its committed offset, or the queue's
+     * oldest retained offset if that is higher.
+     */
     public CompletableFuture<Long> next(QueueRef queue) {
         return committed(queue)
                 .thenCombine(

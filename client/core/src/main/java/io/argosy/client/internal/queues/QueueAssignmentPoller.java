@@ -30,11 +30,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One consumer's queue assignment for one topic in one broker group. It long-polls the leader, which responds when the
- * assignment changes. Thread-safe; it takes the consumer's lock while holding its own, never the reverse.
+ * Tracks which queues of one topic in one broker group are assigned to one consumer. It long-polls the broker group's
+ * leader, which responds when the assignment changes. Thread-safe: this object's lock is always taken before the
+ * consumer's lock.
  *
- * <p>A revoked queue is released by the polling thread, because only that thread knows that the application has
- * finished the polled messages. The leader is notified after the offset is committed.
+ * <p>A revoked queue is released by the application thread that polls the consumer, because only that thread knows when
+ * the polled messages have been processed. The leader is told of the release after the queue's offset is committed.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class QueueAssignmentPoller {
@@ -45,8 +46,8 @@ public final class QueueAssignmentPoller {
     static final Duration WAIT = Duration.ofSeconds(2);
 
     /**
-     * How long the consumer may keep its queues without a response from the leader, counted from when it sent the last
-     * answered request. The leader reassigns the queues 2 s after this time.
+     * How long the consumer may keep its assigned queues without a response from the broker group's leader. The period
+     * starts when the last answered request was sent. The leader reassigns the queues 2 s after the period ends.
      */
     static final Duration LEASE = Duration.ofSeconds(8);
 
@@ -54,7 +55,10 @@ public final class QueueAssignmentPoller {
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
     private static final long SOON_MILLIS = 20;
     private static final long BUSY_MILLIS = 100;
-    /** The delay between requests while queues are being released, and after a rejection. */
+    /**
+     * The delay before the next assignment request while the consumer is giving up queues, or after the leader rejected
+     * a request.
+     */
     private static final long AGAIN_MILLIS = 1_000;
 
     /** The consumer that reads the assigned queues. */
@@ -62,13 +66,19 @@ public final class QueueAssignmentPoller {
 
         void begin(QueueRef queue, long offset);
 
-        /** Stops reading the queue. Returns the offset after the last polled message, or empty if it was not read. */
+        /**
+         * Stops reading the queue. Returns the offset after the last polled message, or empty if the queue was not
+         * being read.
+         */
         OptionalLong end(QueueRef queue);
 
-        /** Signals that {@link #takeRevoked}, {@link #takeAssigned} or {@link #problem} has something to return. */
+        /**
+         * Notifies the consumer that queues were revoked or assigned, or that an assignment request was rejected. The
+         * details come from {@link #takeRevoked}, {@link #takeAssigned} and {@link #problem}.
+         */
         void changed();
 
-        /** Returns whether the application is still polling. */
+        /** Returns whether the application has polled the consumer recently enough to keep its assigned queues. */
         boolean isPolled();
     }
 
@@ -77,19 +87,23 @@ public final class QueueAssignmentPoller {
      *
      * @param member the member's ID, which is unique within the consumer group
      * @param group the consumer group
-     * @param sequence the counter that numbers the member's requests, so that the leader ignores late ones
+     * @param sequence the counter that numbers the member's assignment requests, so that the leader can ignore a
+     *     request that arrives after a newer one
      */
     public record Member(String member, String group, ShareStrategy strategy, AtomicLong sequence) {}
 
-    /** The state of a held queue. The package documentation lists the transitions. */
+    /**
+     * The state of a queue that was assigned to this consumer and is not released yet. The package documentation lists
+     * the transitions.
+     */
     private enum State {
         /** The queue is assigned to this member. */
         MINE,
         /** The leader has assigned the queue to another member. */
         UNWANTED,
-        /** The application is finishing the queue's polled messages. */
+        /** The queue is being revoked, and the application is finishing the messages that it polled from it. */
         ENDING,
-        /** Reading has stopped, and the offset is being committed. */
+        /** The consumer has stopped reading the revoked queue, and is committing its offset. */
         ENDED
     }
 
@@ -97,7 +111,7 @@ public final class QueueAssignmentPoller {
         private final QueueRef queue;
         private State state = State.MINE;
         private boolean read;
-        /** Whether the application has been notified of the assignment. */
+        /** Whether the application's rebalance listener has been told that this queue is assigned. */
         private boolean notified;
 
         HeldQueue(QueueRef queue) {
@@ -119,13 +133,18 @@ public final class QueueAssignmentPoller {
     private final Set<QueueRef> lost = new HashSet<>();
     private CompletableFuture<Void> releasing = CompletableFuture.allOf();
     private @Nullable ServerStreamingCall<ShareQueuesRequest, ShareQueuesResponse> call;
-    /** The number of the current request or pause. Events with an older number are ignored. */
+    /**
+     * A counter that is incremented for each assignment request and each delay between requests. A response or timer
+     * that carries an older value is stale, and is ignored.
+     */
     private int turn;
 
     private volatile long leaseEndNanos;
     private @Nullable CallFailure problem;
     private String reported = "";
-    /** Whether the member is leaving, so that it releases all queues and accepts no new ones. */
+    /**
+     * Whether this consumer is leaving its consumer group, and therefore releases all queues and accepts no new ones.
+     */
     private boolean going;
 
     private boolean gone;
@@ -150,9 +169,9 @@ public final class QueueAssignmentPoller {
     }
 
     /**
-     * Sends the first request, and keeps polling the leader whatever its result.
+     * Sends the first assignment request to the leader. Further requests follow whether or not the first one succeeds.
      *
-     * @return a future that fails if a server rejected the request; an unreachable server is retried later
+     * @return a future that fails only if a server rejected the first request; an unreachable server is retried later
      */
     synchronized CompletableFuture<Void> begin() {
         int mine = ++turn;
@@ -189,7 +208,7 @@ public final class QueueAssignmentPoller {
                 ShareQueuesResponse::getStatus);
     }
 
-    // --- Requests to the leader. Called with the lock held, except for the callbacks.
+    // --- Assignment requests to the leader. All but the response callbacks are called with the lock held.
 
     private ShareQueuesRequest.Builder buildRequest(Duration wait) {
         return ShareQueuesRequest.newBuilder()
@@ -262,7 +281,10 @@ public final class QueueAssignmentPoller {
         }
     }
 
-    /** Applies the leader's assignment, and returns the delay in milliseconds before the next request. */
+    /**
+     * Updates this consumer's queues to match the queue IDs that the leader assigned. Returns the delay in milliseconds
+     * before the next assignment request.
+     */
     private long take(Set<Integer> mine) {
         for (HeldQueue hold : holds.values()) {
             if (hold.state == State.MINE || hold.state == State.UNWANTED) {
@@ -335,14 +357,17 @@ public final class QueueAssignmentPoller {
 
     // --- Revoked queues.
 
-    /** Starts leaving the group, which revokes all queues. Call {@link #takeRevoked} and {@link #leave} next. */
+    /**
+     * Starts leaving the consumer group, which revokes all of this consumer's queues. Call {@link #takeRevoked} and
+     * {@link #leave} next.
+     */
     synchronized void startLeaving() {
         going = true;
     }
 
     /**
-     * Returns the queues that are being revoked, including any that the consumer has already lost. Call
-     * {@link #releaseRevoked} once the application has processed their polled messages.
+     * Returns the queues that are being revoked, including those already dropped because this consumer's lease on them
+     * expired. Call {@link #releaseRevoked} once the application has processed the messages that it polled from them.
      */
     synchronized Set<QueueRef> takeRevoked() {
         Set<QueueRef> leaving = new HashSet<>(lost);
@@ -359,9 +384,10 @@ public final class QueueAssignmentPoller {
     }
 
     /**
-     * Stops reading the revoked queues, commits their offsets, and then notifies the leader.
+     * Stops reading the revoked queues, commits their offsets, and then tells the leader that they can be reassigned.
      *
-     * @param finished whether the messages polled from these queues count as processed
+     * @param finished whether the messages polled from these queues count as processed; if false, no offset is
+     *     committed
      */
     synchronized CompletableFuture<Void> releaseRevoked(boolean finished) {
         List<HeldQueue> ended = holds.values().stream()
@@ -409,7 +435,10 @@ public final class QueueAssignmentPoller {
         }
     }
 
-    /** Replaces the request in flight with a new one, because the leader acts on the latest request. */
+    /**
+     * Cancels the long poll in flight and sends a new assignment request at once, so that the leader learns which
+     * queues this consumer now holds.
+     */
     private void pollNow() {
         if (call != null) {
             call.cancel();
@@ -418,7 +447,10 @@ public final class QueueAssignmentPoller {
         pollAfter(0);
     }
 
-    /** Releases the remaining queues and leaves the group, so that they are reassigned immediately. Never fails. */
+    /**
+     * Releases the remaining queues and leaves the consumer group, so that the leader reassigns the queues immediately.
+     * The returned future never fails.
+     */
     CompletableFuture<Boolean> leave(boolean finished) {
         startLeaving();
         Set<QueueRef> unused = takeRevoked();
@@ -440,7 +472,10 @@ public final class QueueAssignmentPoller {
         return send(buildRequest(Duration.ZERO).setLeaving(true), LEAVE_TIMEOUT);
     }
 
-    /** Drops all queues if the lease has expired, because the leader is about to assign them to other members. */
+    /**
+     * Drops all assigned queues if this consumer's lease on them has expired, because the leader is about to assign
+     * them to other members of the consumer group.
+     */
     void checkLease() {
         if (link.nanoTime() - leaseEndNanos >= 0) {
             expireLease();
@@ -469,7 +504,10 @@ public final class QueueAssignmentPoller {
         pollNow();
     }
 
-    /** Returns and clears the latest rejection. Each distinct reason is reported once. */
+    /**
+     * Returns and clears the latest error with which the leader rejected an assignment request. Consecutive rejections
+     * with the same reason are returned only once.
+     */
     synchronized Optional<CallFailure> problem() {
         Optional<CallFailure> found = Optional.ofNullable(problem);
         problem = null;

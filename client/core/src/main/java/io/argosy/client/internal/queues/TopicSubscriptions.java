@@ -97,7 +97,8 @@ public final class TopicSubscriptions {
     }
 
     /**
-     * Subscribes to a topic. Fails if it is unknown or a server rejects; unreachable broker groups are joined later.
+     * Subscribes to a topic. The future fails if the topic is unknown or a server rejects the request. A broker group
+     * that is unreachable does not fail it, and is retried later.
      */
     public CompletableFuture<Void> subscribe(String topic) {
         if (!topics.add(topic)) {
@@ -109,13 +110,16 @@ public final class TopicSubscriptions {
                         claim(route).stream().map(QueueAssignmentPoller::begin).toArray(CompletableFuture<?>[]::new)));
         return subscribed.whenComplete((done, failure) -> {
             if (failure != null) {
-                // The application has not been notified of any queue yet.
+                // The application has not been given any queue of this topic yet, so there is no offset to commit.
                 drop(topic).forEach(claim -> claim.leave(false));
             }
         });
     }
 
-    /** Creates and returns the assignments for the route's broker groups that have none yet. */
+    /**
+     * Creates an assignment poller for each broker group in the topic's route that has none yet, and returns the new
+     * pollers.
+     */
     private List<QueueAssignmentPoller> claim(TopicRoute route) {
         List<QueueAssignmentPoller> added = new ArrayList<>();
         for (String brokerGroup : route.groups()) {
@@ -129,7 +133,10 @@ public final class TopicSubscriptions {
         return added;
     }
 
-    /** Joins the broker groups in which a subscribed topic has gained queues. */
+    /**
+     * Handles a route update: if a subscribed topic now has queues in additional broker groups, starts requesting queue
+     * assignments from them.
+     */
     private void follow(TopicRoute route) {
         boolean begun = claims.keySet().stream().anyMatch(place -> place.topic.equals(route.topic()));
         if (begun && topics.contains(route.topic())) {
@@ -143,9 +150,11 @@ public final class TopicSubscriptions {
         }
     }
 
-    // --- Called on the polling thread.
+    // --- Methods called on the application thread that polls the consumer.
 
-    /** Starts a poll. The messages that earlier polls returned now count as processed. */
+    /**
+     * Records that the application has started a poll. The messages that earlier polls returned now count as processed.
+     */
     public void pollBegins() {
         unfinished.clear();
         polling = true;
@@ -169,7 +178,7 @@ public final class TopicSubscriptions {
         polling = false;
     }
 
-    /** Returns whether {@link #rebalance} has work to do. */
+    /** Returns whether a queue assignment has changed or failed, so that {@link #rebalance} must be called. */
     public boolean hasChanged() {
         return changed.get();
     }
@@ -204,7 +213,7 @@ public final class TopicSubscriptions {
         for (QueueAssignmentPoller claim : all) {
             Optional<CallFailure> problem = claim.problem();
             if (problem.isPresent()) {
-                changed.set(true); // Other assignments may have failed too.
+                changed.set(true); // Other pollers may have failures to report too.
                 throw problem.get();
             }
         }
@@ -229,7 +238,10 @@ public final class TopicSubscriptions {
         leave(all);
     }
 
-    /** Removes the topic, and returns its assignments, which stay active until they have left the group. */
+    /**
+     * Removes the topic's subscription, and returns its assignment pollers. They keep running until the caller makes
+     * them leave the consumer group.
+     */
     private List<QueueAssignmentPoller> drop(String topic) {
         topics.remove(topic);
         List<QueueAssignmentPoller> dropped = new ArrayList<>();

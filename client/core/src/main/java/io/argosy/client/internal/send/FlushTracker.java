@@ -6,7 +6,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Counts the unfinished sends accepted between two flushes, so that a flush can wait for them. Thread-safe. */
 public final class FlushTracker {
 
-    /** The number of unfinished sends, plus one until {@link #complete} is called. */
+    /**
+     * The number of unfinished sends, plus one until {@link #complete} is called. The extra one keeps the count above
+     * zero while sends can still be added.
+     */
     private final AtomicInteger open = new AtomicInteger(1);
 
     private final CompletableFuture<Void> done = new CompletableFuture<>();

@@ -20,7 +20,10 @@ public final class GrpcMessageEncoder {
 
     private GrpcMessageEncoder() {}
 
-    /** Encodes a message. {@code half} says whether it belongs to a transaction. */
+    /**
+     * Encodes a message as a RocketMQ protobuf message. {@code half} is true for a transactional message, which
+     * RocketMQ calls a half message.
+     */
     public static io.argosy.proto.v2.Message of(
             Message message, MessageId id, QueueRef queue, boolean half, String namespace, Instant now) {
         Optional<Instant> due =

@@ -5,16 +5,17 @@ import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Limits one producer's requests in flight, and serves its senders round-robin. Each sender may always have one request
- * in flight, even above the limit. Otherwise, requests that are being retried against a failed broker group would
- * occupy all slots and block the other senders.
+ * Limits the number and total size of one producer's requests in flight. The producer has several senders, which build
+ * its requests and take turns round-robin. Each sender may always have one request in flight, even above the limit.
+ * Otherwise, requests that are being retried against a failed broker group would use up the limit and block the other
+ * senders.
  *
  * <p>One lock guards this object and the state of all senders. It is held only for a few list operations; network calls
  * and user code run outside it.
  */
 public final class InFlightLimiter {
 
-    /** A request that is sent after the lock is released. */
+    /** A request that is built while the limiter's lock is held, and sent after that lock is released. */
     public interface Request {
 
         long sizeBytes();
@@ -22,7 +23,10 @@ public final class InFlightLimiter {
         void send();
     }
 
-    /** A sender that builds requests. Its methods are called only with the lock held. */
+    /**
+     * A component of the producer that builds requests from queued messages. Its methods are called only with the
+     * limiter's lock held.
+     */
     public interface RequestSource {
 
         boolean hasReady();
@@ -31,7 +35,7 @@ public final class InFlightLimiter {
         Request next();
     }
 
-    /** A source, with its number of requests in flight. */
+    /** A request source and the number of its requests that are in flight. */
     private static final class SourceState {
         private final RequestSource source;
         private int requests;
@@ -68,7 +72,10 @@ public final class InFlightLimiter {
         }
     }
 
-    /** Returns the requests of all sources that may be sent now. Called with the lock held. */
+    /**
+     * Builds and returns as many ready requests as the in-flight limits allow, taking the request sources in turn. The
+     * caller must hold the limiter's lock.
+     */
     public List<Request> takeReady() {
         List<Request> leaving = List.of();
         while (turnToReady()) {
@@ -98,17 +105,23 @@ public final class InFlightLimiter {
         return false;
     }
 
-    /** Sends the requests. Must be called without the lock. */
+    /** Sends the requests. The caller must not hold the limiter's lock. */
     public static void sendAll(List<Request> requests) {
         requests.forEach(Request::send);
     }
 
-    /** Releases the bytes of a completed part of a request. Called with the lock held. */
+    /**
+     * Subtracts the given size from the bytes in flight, after some or all of a request's messages have completed. The
+     * caller must hold the limiter's lock.
+     */
     public void releaseBytes(long partBytes) {
         bytes -= partBytes;
     }
 
-    /** Releases a request's slot once all its parts have completed. Called with the lock held. */
+    /**
+     * Stops counting one of the source's requests as in flight, after all messages in it have completed. The caller
+     * must hold the limiter's lock.
+     */
     public void releaseRequest(RequestSource source) {
         requests--;
         for (SourceState gate : gates) {

@@ -11,12 +11,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
 /**
- * The base class of the producer's senders. A sender queues messages in lanes, which are FIFO lists with at most one
- * request in flight. With two requests in flight, order would be lost if the first failed and the second succeeded.
- * Throughput comes from batching: messages that arrive while a request is in flight share the next request.
+ * The base class of the components that turn a producer's messages into requests. A sender queues messages in lanes,
+ * which are FIFO lists with at most one request in flight. With two requests in flight, order would be lost if the
+ * first failed and the second succeeded. Throughput comes from batching: messages that arrive while a request is in
+ * flight share the next request.
  *
- * <p>The state is guarded by the lock of {@link InFlightLimiter}. There is no sender thread, because a hand-off to
- * another thread would add latency to every synchronous send.
+ * <p>A sender's state is guarded by the lock of {@link InFlightLimiter}. There is no sender thread, because a hand-off
+ * to another thread would add latency to every synchronous send.
  *
  * @param <M> the element of a lane, which is one message or a batch
  */
@@ -24,8 +25,8 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         implements InFlightLimiter.RequestSource {
 
     /**
-     * How long a message waits for a broker group that is down before it fails over. The original group would
-     * deduplicate the retry if it recovers in time; another group cannot.
+     * How long a message is retried against an unavailable broker group before it is sent to another group. Waiting
+     * avoids duplicates, because only the original group can deduplicate the retry.
      */
     protected static final long FAILOVER_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -37,12 +38,12 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected final int firstQueue;
     protected final long lingerNanos;
     protected final long deliveryNanos;
-    /** A tenth of {@link #deliveryNanos}. */
+    /** A tenth of the delivery timeout. An unsent message with less time than this left is failed instead of sent. */
     protected final long tenthNanos;
 
     protected FlushTracker flushing = new FlushTracker();
     protected boolean closed;
-    /** The time of the last check for expired sends. */
+    /** The time at which the queued messages were last checked against their delivery timeouts. */
     protected long sweptNanos;
 
     private CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
@@ -61,7 +62,10 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         this.sweptNanos = link.nanoTime();
     }
 
-    /** Starts the expiry timer and registers this sender. Subclasses call this at the end of their constructor. */
+    /**
+     * Starts the timer that fails timed-out messages, and registers this sender with the producer's limiter of requests
+     * in flight. Subclasses call this at the end of their constructor.
+     */
     protected final void begin() {
         stopSweep = link.every(Duration.ofNanos(tenthNanos / 2).plusMillis(1), this::failExpired);
         departures.join(this);
@@ -85,16 +89,18 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      */
     protected abstract void linger(L lane, long nanos);
 
-    /** Makes all queued messages ready without lingering. */
+    /** Marks all queued messages as ready to send, without waiting for their linger time to end. */
     protected abstract void skipLinger();
 
     /**
-     * Removes and returns the unsent messages or batches that match, oldest first. In each list of queued sends, the
-     * scan stops at the first element that does not match.
+     * Removes and returns the unsent messages or batches that match the predicate, oldest first. Each FIFO list of
+     * unsent elements is scanned only up to its first element that does not match.
      */
     protected abstract List<M> takeWaiting(Predicate<M> meant);
 
-    /** Runs the change with the lock held, and then sends the requests that are ready. */
+    /**
+     * Runs {@code change} with the producer's lock held, and then, outside the lock, sends all requests that are ready.
+     */
     protected final void change(Runnable change) {
         List<InFlightLimiter.Request> leaving;
         lock.lock();
@@ -137,7 +143,10 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         owner.release(bytes);
     }
 
-    /** Runs the user callbacks. Called after the next request has been sent, because user code may be slow. */
+    /**
+     * Runs the application's callbacks for completed sends. Callers send the next request first, because application
+     * code may be slow.
+     */
     protected final void runCallbacks(List<M> sends, Runnable outcomes) {
         try {
             CallbackDeadlockGuard.run(outcomes);
@@ -155,8 +164,9 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     }
 
     /**
-     * Fails the unsent messages that have less than a tenth of their delivery timeout left. If they were sent, they
-     * would reach the cluster but time out before the response. Under overload, that would happen to every message.
+     * Fails the unsent messages that have less than a tenth of their delivery timeout left. Sent that late, a message
+     * would reach the cluster but time out before the response arrives. Under overload, every message would end that
+     * way.
      */
     private void failExpired() {
         List<M> late;
@@ -176,7 +186,10 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
                                 + " reached or is too slow"));
     }
 
-    /** Sends all accepted messages without lingering. The future completes when each has succeeded or failed. */
+    /**
+     * Sends all accepted messages without waiting for their linger time. The future completes when each message has
+     * succeeded or failed.
+     */
     public final CompletableFuture<Void> flush() {
         List<InFlightLimiter.Request> leaving;
         CompletableFuture<Void> all;

@@ -4,7 +4,10 @@ import io.argosy.wire.batch.MessageIdFormatter;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Generates the IDs of a producer's unbatched messages, by which the cluster deduplicates retries. */
+/**
+ * Generates the message IDs for the messages that a producer sends individually rather than in batches. The broker uses
+ * these IDs to deduplicate retries.
+ */
 public final class MessageIdGenerator {
 
     private final long producer;

@@ -5,7 +5,10 @@ import static io.argosy.wire.name.ShellQuoting.quoteLast;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.proto.v2.Code;
 
-/** Creates the failures for a message whose topic has no writable queue, or lacks the requested one. */
+/**
+ * Creates the exceptions for a message that cannot be sent because its topic has no writable queue, or no queue with
+ * the requested index.
+ */
 public final class MissingQueueErrors {
 
     private MissingQueueErrors() {}

@@ -15,7 +15,10 @@ public final class Partitioner {
 
     private Partitioner() {}
 
-    /** Returns the queue index that the message requires, by index or by key, or empty if it may go to any queue. */
+    /**
+     * Returns the index of the queue to which the message must go: its explicit queue index, or else the hash of its
+     * partition key. Returns empty if the message has neither.
+     */
     public static OptionalInt of(Message message, int queues) {
         return message.partitionKey().isPresent() && message.queueIndex().isEmpty()
                 ? OptionalInt.of(of(message.partitionKey().get(), queues))
@@ -33,7 +36,7 @@ public final class Partitioner {
         return (int) (crc.getValue() % queues);
     }
 
-    /** Returns the public identifier of a queue of a route. */
+    /** Converts a queue from a topic's route to the queue identifier of the public API. */
     public static QueueRef ref(RouteQueue queue) {
         return new QueueRef(queue.topic(), queue.group(), queue.queueId());
     }

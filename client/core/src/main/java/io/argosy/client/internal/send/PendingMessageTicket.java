@@ -3,7 +3,8 @@ package io.argosy.client.internal.send;
 import io.argosy.wire.batch.CompactBatch;
 
 /**
- * Identifies, within its broker group, a delayed or transactional message that was sent in a compact batch.
+ * Identifies, within its broker group, a delayed or transactional message that was sent in the Argosy client's batch
+ * format.
  *
  * @param dueMillis the delivery time, or {@link CompactBatch#HALF} for a transactional message
  */

@@ -13,13 +13,16 @@ public abstract class PendingSend {
 
     public final long deadlineNanos;
 
-    /** The flush tracker that is notified of the outcome. */
+    /** The tracker through which a producer flush waits for this send to succeed or fail. */
     final FlushTracker flushing;
 
-    /** The send buffer space that this send holds. */
+    /** The number of bytes that this message or batch occupies in the producer's send buffer. */
     protected long heldBytes;
 
-    /** Whether an earlier attempt may have stored this send. */
+    /**
+     * Whether an earlier attempt had an unknown outcome, so that the broker may already have stored this message or
+     * batch.
+     */
     public boolean maybeStored;
 
     /** The number of retries caused by a stale route. */
@@ -33,7 +36,10 @@ public abstract class PendingSend {
 
     protected abstract void failed(SenderToProducerCallbacks owner, ArgosyException failure);
 
-    /** Returns the exception to report, which is an unknown outcome if an earlier attempt may have stored the send. */
+    /**
+     * Returns the exception to report to the application. If an earlier attempt may have stored the message, a
+     * retryable failure or a rejection is reported as an unknown outcome instead.
+     */
     protected final ArgosyException reportedFailure(SenderToProducerCallbacks owner, ArgosyException failure) {
         return maybeStored && (failure.retryable() || failure instanceof ArgosyException.Refused)
                 ? owner.exception(new CallFailure(
@@ -43,7 +49,10 @@ public abstract class PendingSend {
                 : failure;
     }
 
-    /** Runs a listener and logs its exception, so that the other listeners still get their outcomes. */
+    /**
+     * Runs one of the application's send listeners. Anything that it throws is logged, so that the remaining listeners
+     * still run.
+     */
     protected static void runListener(QueueRef queue, Runnable outcome) {
         try {
             outcome.run();

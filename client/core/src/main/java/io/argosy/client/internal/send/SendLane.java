@@ -3,7 +3,10 @@ package io.argosy.client.internal.send;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** A FIFO queue of pending sends with at most one request in flight. Guarded by the lock of {@link InFlightLimiter}. */
+/**
+ * A FIFO list of a producer's unsent messages or batches. At most one request is in flight per list, which preserves
+ * the send order. Guarded by the lock of {@link InFlightLimiter}.
+ */
 public class SendLane<M> {
 
     public enum State {
@@ -14,7 +17,9 @@ public class SendLane<M> {
         IDLE,
         /** Messages are waiting for the linger time, so that a larger batch can form. */
         LINGERING,
-        /** Messages are ready, and wait for a free in-flight slot. */
+        /**
+         * Messages are ready to send, and wait until the producer's limit on requests in flight allows another request.
+         */
         READY,
         /** A request is in flight. The next one waits for it to complete, which preserves the order. */
         IN_FLIGHT

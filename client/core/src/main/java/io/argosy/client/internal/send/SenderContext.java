@@ -4,10 +4,10 @@ import io.argosy.client.internal.ClusterLink;
 import io.argosy.client.internal.RequestHeaderSigner;
 
 /**
- * The state that all senders of one producer share.
+ * The state that is shared by the components that build and send one producer's requests.
  *
- * @param firstQueue the queue to try first in each topic; if all producers began at 0, short-lived ones would overload
- *     it
+ * @param firstQueue the index of the queue to try first in each topic; if all producers began at 0, short-lived
+ *     producers would overload queue 0
  */
 public record SenderContext(
         ClusterLink link,

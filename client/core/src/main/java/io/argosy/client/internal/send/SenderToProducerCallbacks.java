@@ -5,7 +5,10 @@ import io.argosy.client.QueueRef;
 import io.argosy.client.SendReceipt;
 import io.argosy.client.internal.CallFailure;
 
-/** The producer as its senders see it: it owns the send buffer, and creates receipts and exceptions. Thread-safe. */
+/**
+ * The producer operations that its request-sending components call: releasing send buffer space, and creating receipts
+ * and exceptions for the application. Thread-safe.
+ */
 public interface SenderToProducerCallbacks {
 
     /** Releases the buffer space of completed messages. */
@@ -20,7 +23,7 @@ public interface SenderToProducerCallbacks {
      */
     SendReceipt receipt(MessageId id, QueueRef queue, long queueOffset, String recallHandle, String transactionId);
 
-    /** Creates the receipt of a delayed or transactional message that was stored in a compact batch. */
+    /** Creates the receipt of a delayed or transactional message that was sent in the Argosy client's batch format. */
     SendReceipt receipt(MessageId id, QueueRef queue, PendingMessageTicket ticket);
 
     /** Converts a failure to the exception that the application sees. */
