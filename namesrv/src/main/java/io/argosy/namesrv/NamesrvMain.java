@@ -17,7 +17,8 @@ public final class NamesrvMain {
     public static void main(String[] args) {
         new ServerLauncher("namesrv", NamesrvConfig.KEYS, config -> {
                     NamesrvConfig bound = NamesrvConfig.of(config);
-                    // Load the files here, so that --check rejects the same files as a real start.
+                    // Load the secret and certificate files before starting, so that the --check option rejects the
+                    // same files as a real start.
                     var unused = Namesrv.SecurityFiles.read(bound, InstantSource.system());
                     List<String> certificates = certificateWarnings(bound);
                     SecretFileChecker secret = new SecretFileChecker(bound.secretFile(), System.getenv());
@@ -42,7 +43,10 @@ public final class NamesrvMain {
                 .run(args);
     }
 
-    /** Returns certificate warnings. Host names are not checked, because a name server has no advertised names. */
+    /**
+     * Returns a warning for each reason why clients or brokers would reject the configured certificates. Host names are
+     * not checked, because a name server is not configured with the names at which others reach it.
+     */
     private static List<String> certificateWarnings(NamesrvConfig config) {
         try {
             return config.tls().warnings(List.of(), List.of());

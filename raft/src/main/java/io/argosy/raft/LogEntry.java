@@ -91,8 +91,9 @@ public final class LogEntry {
     }
 
     /**
-     * Returns an equal entry that is safe to retain. The payload of an entry that was read or received may be a small
-     * slice of a large buffer, and would otherwise keep that whole buffer in memory.
+     * Returns an equal entry that is safe to keep for a long time, copying the payload if necessary. The payload of an
+     * entry that came from the disk or the network may be a small slice of a large buffer, and would keep that whole
+     * buffer in memory.
      */
     public LogEntry owned() {
         if (payload.hasArray() && payload.array().length / 2 <= payload.remaining()) {
@@ -102,7 +103,10 @@ public final class LogEntry {
         return new LogEntry(index, term, type, own.flip(), payloadCrc);
     }
 
-    /** Writes the payload directly from its backing array, or through the scratch array if it has none. */
+    /**
+     * Writes the payload to the stream. A heap payload is written directly from its backing array, and any other
+     * payload is copied through the scratch array.
+     */
     public void writePayload(OutputStream target, byte[] scratch) throws IOException {
         if (payload.hasArray()) {
             target.write(payload.array(), payload.arrayOffset() + payload.position(), payload.remaining());
@@ -146,7 +150,7 @@ public final class LogEntry {
     public sealed interface DecodeResult {
         record Whole(LogEntry entry) implements DecodeResult {}
 
-        /** The buffer ends inside the frame. */
+        /** The result when the buffer ends before the encoded entry is complete. */
         record Truncated() implements DecodeResult {}
 
         /**

@@ -24,30 +24,40 @@ public final class MajorityWallClock implements InstantSource {
 
     private static final Logger log = LoggerFactory.getLogger(MajorityWallClock.class);
 
-    /** The skew above which a clock counts as wrong. Synchronized clocks differ by only milliseconds. */
+    /**
+     * The difference from the other replicas' clocks above which the local clock counts as wrong. Synchronized clocks
+     * differ by only milliseconds.
+     */
     public static final long WRONG_MILLIS = 5_000;
 
-    /** Smaller changes are normal clock corrections and do not count as jumps. */
+    /**
+     * The size above which a sudden change of the local wall clock counts as a jump, which is not followed immediately.
+     * Smaller changes are normal clock corrections.
+     */
     private static final long JUMP_MILLIS = 1_000;
 
     private static final long DRIFT_MILLIS = 100;
     private static final long HOLDS_NANOS = TimeUnit.SECONDS.toNanos(30);
-    /** Maximum round-trip time of a usable clock sample. A sample is accurate to half its round-trip time. */
+    /**
+     * The maximum round-trip time of a request for another replica's time. Slower responses are ignored, because the
+     * reported time is only accurate to half the round-trip time.
+     */
     private static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
-     * Delay before skew is logged. After a machine resumes from suspension, the peers' samples are stale for a second
-     * and its clock only appears to be wrong.
+     * How long the local clock must differ from the other replicas' clocks before a warning is logged. After a machine
+     * resumes from suspension, its stored readings of the other clocks are stale for a second, so its own clock only
+     * appears to be wrong.
      */
     private static final long LOG_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * The offset from the monotonic clock to the group's time.
+     * The offset that converts this process's monotonic clock to the wall-clock time of the Raft group.
      *
-     * @param others whether the offset comes from the other replicas, because the local clock is wrong
-     * @param jumpedNanos when the local clock jumped, if the other replicas have not yet confirmed or overruled the
-     *     jump
+     * @param others whether the offset comes from the other replicas, because the local wall clock is wrong
+     * @param jumpedNanos when the local wall clock jumped, if the other replicas have not yet confirmed or overruled
+     *     the jump
      */
     private record ClockOffset(long offsetMillis, boolean others, OptionalLong jumpedNanos) {
         static ClockOffset own(long offsetMillis) {
@@ -68,7 +78,10 @@ public final class MajorityWallClock implements InstantSource {
             return Math.abs(aheadMillis) > WRONG_MILLIS;
         }
 
-        /** Returns whether enough clocks were compared to tell which one is wrong. */
+        /**
+         * Returns whether at least three replicas' clocks were compared, which is necessary to tell which clock is
+         * wrong.
+         */
         public boolean isDecided() {
             return replicas > 2;
         }
@@ -78,21 +91,27 @@ public final class MajorityWallClock implements InstantSource {
 
     private final InstantSource own;
     private final LongSupplier nanoClock;
-    /** Written only while holding the monitor. */
+    /**
+     * The current offset from the monotonic clock to the Raft group's time. Written only while holding this object's
+     * monitor.
+     */
     private volatile ClockOffset base;
 
     private volatile ClockSkew skew = new ClockSkew(0, 1);
 
     private volatile boolean compared;
 
-    /** The total time added by {@link #advance}. Written only while holding the monitor. */
+    /**
+     * The total time by which tests have moved this clock forward with {@link #advance}. Written only while holding
+     * this object's monitor.
+     */
     private volatile long passedMillis;
 
-    // Guarded by this.
+    // The latest clock reading from each other replica. Guarded by this.
     private final Map<ReplicaId, ClockSample> samples = new HashMap<>();
     /**
-     * A past value of the group's time, as supplied to {@link #remember} at {@link #rememberedNanos}. It is stored as
-     * an offset from the monotonic clock, and decides which clock to trust if two disagree at startup.
+     * A past value of the Raft group's time that was passed to {@link #remember}, stored as an offset from the
+     * monotonic clock. If two replicas' clocks disagree at startup, the clock closer to this value is trusted.
      */
     private OptionalLong rememberedOffset = OptionalLong.empty();
 
@@ -131,8 +150,9 @@ public final class MajorityWallClock implements InstantSource {
     }
 
     /**
-     * Advances the group's time, for application tests. Must be called with the same value on every replica. Clock
-     * comparisons exclude this offset, so no clock appears wrong in between.
+     * Moves the Raft group's time forward, so that application tests can skip waiting periods. Must be called with the
+     * same value on every replica. The added time is left out when replicas compare clocks, so no clock appears wrong
+     * while only some replicas have been advanced.
      */
     public synchronized void advance(Duration time) {
         passedMillis = Math.addExact(passedMillis, time.toMillis());
@@ -168,7 +188,10 @@ public final class MajorityWallClock implements InstantSource {
         }
     }
 
-    /** Replaces the offset unless another thread has already changed it. */
+    /**
+     * Replaces the offset between the monotonic clock and the group's time, unless another thread has changed that
+     * offset since the caller read it.
+     */
     private synchronized void replace(ClockOffset known, ClockOffset next) {
         if (base.equals(known)) {
             base = next;
@@ -196,7 +219,10 @@ public final class MajorityWallClock implements InstantSource {
         return compared;
     }
 
-    /** Supplies a past value of the group's time. If two clocks disagree at startup, the one closer to it is used. */
+    /**
+     * Supplies a past value of the Raft group's time. If two replicas' clocks disagree at startup, the clock closer to
+     * this value is trusted.
+     */
     public synchronized void remember(long millis) {
         rememberedNanos = nanoClock.getAsLong();
         rememberedOffset = OptionalLong.of(millis - passedMillis - steadyMillis(rememberedNanos));
@@ -215,7 +241,10 @@ public final class MajorityWallClock implements InstantSource {
         }
     }
 
-    /** Compares the clocks. Must be called every second, so that samples of unresponsive replicas expire. */
+    /**
+     * Compares the local clock with the latest readings of the other replicas' clocks, and decides which time to
+     * follow. Must be called every second, so that the readings from unresponsive replicas expire.
+     */
     public synchronized void compare() {
         long nanos = nanoClock.getAsLong();
         samples.values().removeIf(answer -> nanos - answer.atNanos > FRESH_NANOS);
@@ -235,8 +264,9 @@ public final class MajorityWallClock implements InstantSource {
             return;
         }
         compared = true;
-        // Use the time supplied to remember() only while it is recent. Later, this replica's current time is the better
-        // reference, because it has been following the group's time.
+        // Disagreeing clocks are judged by their distance from a reference time. The time passed to remember() serves
+        // as the reference only while it is recent. After that, this replica's current time is better, because it has
+        // been following the group's time.
         boolean isNews = nanos - rememberedNanos <= HOLDS_NANOS;
         long soFar = isNews ? rememberedOffset.orElse(now.offsetMillis) : now.offsetMillis;
         rememberedOffset = OptionalLong.empty();
@@ -246,7 +276,8 @@ public final class MajorityWallClock implements InstantSource {
         long farther = Math.abs(ownOffset - low) > Math.abs(ownOffset - high) ? low : high;
         skew = new ClockSkew(ownOffset - farther, offsets.length);
         long off = Math.abs(ownOffset - most);
-        // Hysteresis: a skew close to the threshold must not switch the time source on every comparison.
+        // Switch back to the local clock only at half the skew that caused the switch to the majority's time. Otherwise
+        // a skew close to the threshold could change the time source on every comparison.
         if (off > (now.others ? WRONG_MILLIS / 2 : WRONG_MILLIS)) {
             base = new ClockOffset(most, true, OptionalLong.empty());
         } else if (now.others || off <= JUMP_MILLIS) {

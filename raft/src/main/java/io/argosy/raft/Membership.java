@@ -26,11 +26,14 @@ import java.util.function.UnaryOperator;
 public record Membership(
         UUID groupUuid, List<RaftMember> voters, List<RaftMember> learners, List<ReplicaId> retired, FlushMode flush) {
 
-    /** Maximum encoded size. The membership must fit into a segment header. */
+    /** The maximum size of an encoded membership, which must fit into the header of a log segment file. */
     public static final int ENCODED_BYTES_MAX = 3_584;
 
     private static final byte VERSION = 2;
-    /** The same layout as version 2, for a group with asynchronous flush. */
+    /**
+     * The encoding version that marks a group with asynchronous flush (entries are acknowledged before fsync). The
+     * layout is the same as in version 2.
+     */
     private static final byte VERSION_ASYNC = 3;
 
     private static final int RETIRED_BYTES = (ReplicaId.MAX + 1) / 8;
@@ -67,7 +70,7 @@ public record Membership(
         this(groupUuid, voters, List.of(), List.of());
     }
 
-    /** Creates a membership with synchronous flush. */
+    /** Creates a membership whose replicas fsync entries before acknowledging them. */
     public Membership(UUID groupUuid, List<RaftMember> voters, List<RaftMember> learners, List<ReplicaId> retired) {
         this(groupUuid, voters, learners, retired, FlushMode.FSYNC);
     }
@@ -106,8 +109,8 @@ public record Membership(
     }
 
     /**
-     * Returns whether the membership lists this replica ID with a different store UUID, that is, with another data
-     * directory.
+     * Returns whether this replica ID belongs to a member with a different data directory. Each data directory is
+     * identified by its store UUID.
      */
     public boolean hasOtherStore(ReplicaId id, UUID storeUuid) {
         return member(id).filter(m -> !m.isStore(storeUuid)).isPresent();
@@ -130,7 +133,10 @@ public record Membership(
         return new Membership(groupUuid, more, without(learners, id), retired, flush);
     }
 
-    /** Returns a copy without the voter or learner, whose ID is retired. */
+    /**
+     * Returns a copy without the given voter or learner. The removed ID is recorded as retired, so that it is never
+     * reused.
+     */
     public Membership without(ReplicaId id) {
         List<ReplicaId> more = new ArrayList<>(retired);
         more.add(id);
@@ -153,9 +159,15 @@ public record Membership(
     }
 
     /**
-     * Layout, big endian: version u8 (2, or 3 if the group flushes asynchronously), group UUID 16, retired ids as 1024
-     * bits (bit i of byte j is id 8j + i), voter count u16, learner count u16, then per voter and per learner id u16,
-     * store UUID 16, priority u8, peer address and services as u16 length and UTF-8.
+     * Encodes the membership in this big-endian layout:
+     * <ul>
+     *   <li>version (u8): 2, or 3 if the group flushes asynchronously
+     *   <li>group UUID (16 bytes)
+     *   <li>IDs of removed replicas (1024 bits, where bit i of byte j stands for ID 8j + i)
+     *   <li>voter count (u16) and learner count (u16)
+     *   <li>for each voter, then each learner: ID (u16), store UUID (16 bytes), priority (u8), peer address and
+     *       services (each a u16 length followed by UTF-8)
+     * </ul>
      */
     public ByteBuffer encode() {
         ByteBuffer out = ByteBuffer.allocate(ENCODED_BYTES_MAX);

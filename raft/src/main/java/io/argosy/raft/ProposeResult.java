@@ -12,11 +12,14 @@ public sealed interface ProposeResult {
     record NotLeader(Optional<ReplicaId> leader) implements ProposeResult {}
 
     /**
-     * The entry was not appended, because of too many uncommitted bytes, a full disk, or a leader that is not ready
+     * The entry was not appended, because the leader has too many uncommitted bytes, has a full disk, or is not ready
      * yet. It is safe to retry later.
      */
     record Busy(String reason) implements ProposeResult {}
 
-    /** The entry may still commit. A retry must use the same identity, so that it is deduplicated. */
+    /**
+     * The outcome is unknown: the entry may or may not commit. A retry must carry the same deduplication ID as the
+     * original, so that the command is not applied twice.
+     */
     record Indeterminate(long term) implements ProposeResult {}
 }

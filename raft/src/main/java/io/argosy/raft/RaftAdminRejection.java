@@ -11,7 +11,10 @@ public record RaftAdminRejection(Reason reason, String text) {
     public enum Reason {
         /** The leader has not committed an entry in its term yet (R49). Transient. */
         TERM_NOT_OPEN,
-        /** A voter has not yet told this leader which log entries it stores (D2). Transient. */
+        /**
+         * A voter has not yet told this leader which log entries it stores, so the leader cannot tell whether a removal
+         * would lose the last copy of an entry (D2). Transient.
+         */
         NOT_HEARD_YET,
         /** The previous membership change is not committed yet (R50). */
         CHANGE_UNDER_WAY,
@@ -22,20 +25,23 @@ public record RaftAdminRejection(Reason reason, String text) {
         ID_RETIRED,
         /** The data directory of the new replica already belongs to a member with another replica ID. */
         STORE_TAKEN,
-        /** The server at the address does not have an empty data directory, or is not the expected replica. */
+        /**
+         * The server at the new replica's address does not have an empty data directory, or is not the expected
+         * replica.
+         */
         WRONG_STORE,
         /** The replica's software version is too old to apply the group's log. */
         OLDER_PROGRAM,
         UNKNOWN_REPLICA,
         ALREADY_VOTER,
-        /** The target is a learner, and only voters can be the leader. */
+        /** The target of the leadership transfer is a learner, and only a voter can be the leader. */
         NOT_A_VOTER,
         ALREADY_LEADER,
         /** The replica lags too far behind the leader. */
         NOT_CAUGHT_UP,
         /**
-         * The replica is still fetching the log entries that precede its snapshot, or the requested removal could lose
-         * the last copy of such entries (D2).
+         * A replica is still fetching old log entries that precede its snapshot (D2). Until it has them, it cannot be
+         * promoted or be given leadership, and a voter that may have their last copy cannot be removed.
          */
         HOLLOW,
         UNREACHABLE,

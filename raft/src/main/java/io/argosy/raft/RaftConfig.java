@@ -44,8 +44,8 @@ public record RaftConfig(
      * @param tick the granularity of all timers; 10 ms by default
      * @param heartbeat the leader's heartbeat interval; 50 ms by default. A longer interval detects a failed leader
      *     later, and a shorter one costs CPU
-     * @param electionMin the minimum election timeout, which is also the leader stickiness period; 300 ms by default. A
-     *     value below JVM and disk pauses causes needless elections
+     * @param electionMin the minimum election timeout; 300 ms by default. A follower also refuses to vote for this long
+     *     after hearing from its leader. A value below JVM and disk pauses causes needless elections
      * @param electionMax the maximum election timeout; 600 ms by default
      */
     public record ElectionTiming(Duration tick, Duration heartbeat, Duration electionMin, Duration electionMax) {
@@ -53,9 +53,10 @@ public record RaftConfig(
                 Duration.ofMillis(10), Duration.ofMillis(50), Duration.ofMillis(300), Duration.ofMillis(600));
 
         /**
-         * Returns longer timeouts for test clusters, so that a leader stays the leader when a busy machine stalls a
-         * thread or the disk for a second. The longest timeout is below the 2.5 s for which brokers delay a request
-         * during an election. A single replica cannot lose leadership, so it uses the default timing and starts sooner.
+         * Returns longer election timeouts for test clusters, so that the leader is not deposed when a busy machine
+         * stalls a thread or the disk for a second. The timeouts stay below 2.5 s, which is how long a broker lets a
+         * request wait for a new leader. A group with a single replica cannot lose its leader, so it gets the default
+         * timing and starts sooner.
          */
         public static ElectionTiming relaxed(int replicas) {
             return replicas == 1
@@ -117,18 +118,19 @@ public record RaftConfig(
     }
 
     /**
-     * Settings of the scrubber, which rereads all stored data to find corruption while another copy is still intact.
+     * Settings of the scrubber, which rereads all stored data to find corruption while another replica still has an
+     * intact copy.
      *
      * @param interval the period in which all data is read once; 7 days by default, and zero to scrub only on request.
      *     A longer interval detects corruption later, and a shorter one wears the disk
      * @param bytesPerSecond the maximum read rate; 16 MiB by default, which is 5 % of a disk that reads 320 MiB/s. The
      *     first pass after startup uses this rate, and later passes are as slow as the interval allows. A high rate
-     *     slows down sends, and with a low rate a pass over a large log takes longer than the interval
+     *     slows down producers, and with a low rate a pass over a large log takes longer than the interval
      */
     public record ScrubConfig(Duration interval, long bytesPerSecond) {
         public static final ScrubConfig DEFAULT = new ScrubConfig(Duration.ofDays(7), 16L << 20);
 
-        /** Scrubs only when an operator requests it. */
+        /** Settings under which the stored data is checked for corruption only when an operator requests it. */
         public static final ScrubConfig NEVER = new ScrubConfig(Duration.ZERO, DEFAULT.bytesPerSecond());
 
         public ScrubConfig {

@@ -3,12 +3,12 @@ package io.argosy.raft;
 import java.util.UUID;
 
 /**
- * A member of a Raft group. It is identified by (ID, store UUID), so a wiped or replaced disk is a different member
- * (R36).
+ * A member of a Raft group. It is identified by its replica ID together with the UUID of its data directory (the store
+ * UUID), so a replica with a wiped or replaced disk is a different member (R36).
  *
- * @param peerAddress the host:port of its peer listener, so that running replicas can find a new member. Empty for the
- *     initial members, which the configuration lists. A replica's own configuration takes precedence (D5)
- * @param services metadata about the replica for the layers above; opaque to Raft
+ * @param peerAddress the host:port at which other replicas reach this member. Empty for the initial members, whose
+ *     addresses are in every replica's configuration. An address in a replica's own configuration takes precedence (D5)
+ * @param services metadata about the replica for the application; opaque to Raft
  * @param priority the leader priority, 0 to 255, where higher is preferred; {@link #PRIORITY_DEFAULT} by default
  */
 public record RaftMember(ReplicaId id, UUID storeUuid, String peerAddress, String services, int priority) {
@@ -22,7 +22,10 @@ public record RaftMember(ReplicaId id, UUID storeUuid, String peerAddress, Strin
         }
     }
 
-    /** Creates an initial member, which has the default priority and takes its address from the configuration. */
+    /**
+     * Creates one of the members with which a group is bootstrapped. Such a member has the default priority and no
+     * stored address, because its address comes from the configuration.
+     */
     public RaftMember(ReplicaId id, UUID storeUuid) {
         this(id, storeUuid, "", "", PRIORITY_DEFAULT);
     }

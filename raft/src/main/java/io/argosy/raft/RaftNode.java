@@ -11,9 +11,12 @@ import java.util.function.Consumer;
 public interface RaftNode extends AutoCloseable {
 
     /**
-     * Proposes one entry. The listener is called exactly once: on the applier thread after {@link StateMachine#apply}
-     * has returned for the entry's batch, or, on rejection, on any thread and possibly before this method returns.
-     * Callers must not hold a lock that a listener takes, because the calling thread may run the replica's event loop.
+     * Proposes one entry for the log. The listener is called exactly once. For a committed entry, it is called on the
+     * applier thread after {@link StateMachine#apply} has applied the entry. For a rejected entry, it is called on any
+     * thread, possibly before this method returns.
+     *
+     * <p>Callers must not hold a lock that any listener takes, because the calling thread may run the replica's event
+     * loop and thereby call listeners.
      *
      * @param payload at most {@link LogEntry#PAYLOAD_BYTES_MAX} bytes, which must not change afterwards
      * @param payloadCrc the {@link LogEntry#crcOf(ByteBuffer)} of the payload
@@ -31,17 +34,18 @@ public interface RaftNode extends AutoCloseable {
     RaftStatus status();
 
     /**
-     * Creates the group from the configured peers, whose stores must all be empty, or resumes an interrupted bootstrap.
-     * Entry 1 records the group UUID, the replica IDs and the store UUIDs.
+     * Creates a new Raft group from the configured peers, whose data directories must all be empty, or resumes an
+     * interrupted attempt to do so. The first log entry records the group UUID, and each replica's ID and data
+     * directory UUID.
      *
      * @return a future of the group UUID that completes once every peer has durably joined. It fails with a
-     *     {@link BootstrapException} that names the peer and its response
+     *     {@link BootstrapException} that names the failing peer and its response
      */
     CompletableFuture<UUID> bootstrap();
 
     /**
-     * Starts verifying the checksums of all of this replica's files now, regardless of the scrub interval. Corrupt data
-     * is repaired from peers.
+     * Starts verifying the checksums of all of this replica's files now, without waiting for the next periodic
+     * verification. Corrupt data is repaired from peers.
      *
      * @param bytesPerSecond the read rate, or 0 for the configured rate
      */
@@ -59,8 +63,8 @@ public interface RaftNode extends AutoCloseable {
     void trim(long upToIndex);
 
     /**
-     * Reports whether the application rejects new commands for lack of space. The group treats this as a full disk, and
-     * transfers leadership to a replica with free space if there is one (R35).
+     * Tells Raft whether the application is rejecting new commands for lack of space. Raft treats that like a full
+     * disk, and transfers leadership to a replica with free space if there is one (R35).
      */
     void setRejectsWrites(boolean rejects);
 
@@ -104,23 +108,27 @@ public interface RaftNode extends AutoCloseable {
         CompletableFuture<RaftAdminResult> transferLeadership(Optional<ReplicaId> to);
     }
 
-    /** Reads log entries from the tail cache, or from the disk if they are not cached. */
+    /** Reads log entries from the in-memory cache of the newest entries, or from the disk if they are not cached. */
     interface LogReader {
 
         long firstIndex();
 
         /**
-         * Returns the index at which the oldest {@code bytes} of the log end. A trim up to that index frees that much
-         * space, to within one segment. May be called from any thread and does no disk I/O.
+         * Returns the index up to which the log must be trimmed to free the given number of bytes. The result is
+         * accurate to within one segment. May be called from any thread and does no disk I/O.
          */
         long indexAfterBytes(long bytes);
 
-        /** Returns the entry if it is in the tail cache. May be called from any thread and does no disk I/O. */
+        /**
+         * Returns the entry if it is in the in-memory cache of the newest entries. May be called from any thread and
+         * does no disk I/O.
+         */
         Optional<LogEntry> cached(long index);
 
         /**
-         * Reads at least one entry and up to {@code bytesMax} bytes on the bounded reader pool. Entries read from the
-         * disk share a buffer that may be much larger than they are, so use {@link LogEntry#owned} to retain one.
+         * Reads consecutive entries on a background thread pool: at least one entry, and otherwise up to
+         * {@code bytesMax} bytes. Entries read from the disk share a buffer that may be much larger than they are, so
+         * use {@link LogEntry#owned} to keep one.
          *
          * @return a future that fails with {@link CorruptEntryException} if the first entry is corrupt on this disk,
          *     and with {@link TrimmedException} if it was trimmed
@@ -155,7 +163,10 @@ public interface RaftNode extends AutoCloseable {
         }
     }
 
-    /** Bootstrap failed because a configured peer is unreachable or its store is not empty. */
+    /**
+     * Thrown when a new Raft group cannot be created, because a configured peer is unreachable or its data directory is
+     * not empty.
+     */
     final class BootstrapException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

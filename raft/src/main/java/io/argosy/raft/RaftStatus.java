@@ -7,14 +7,15 @@ import java.util.UUID;
 /**
  * An immutable snapshot of a replica's status, readable from any thread.
  *
- * @param groupUuid empty while the store belongs to no group
+ * @param groupUuid empty while this replica's data directory belongs to no group
  * @param membership the membership in effect on this replica, whether committed or not
- * @param nonMember whether the store is not a voter of the group that it sees, and is waiting to be added
- * @param spareBytes the size of trimmed files kept for reuse. They count as free space, because they are deleted before
- *     any write is rejected
+ * @param nonMember whether this replica has found a group in which it is not a voter, and is waiting to be added
+ * @param spareBytes the size of trimmed log files that are kept for reuse. They count as free space, because they are
+ *     deleted before any write is rejected
  * @param diskFull whether new entries do not fit, because the disk is full or the log has reached its maximum size
- * @param backfilling whether the replica is backfilling entries below {@code firstIndex} that the state still refers to (D2)
- * @param catchup the transfer from a peer that is in progress, if any
+ * @param backfilling whether the replica is fetching entries below {@code firstIndex} that the state machine still
+ *     needs to read (D2)
+ * @param catchup the progress of the snapshot or log download from a peer, if one is running
  * @param handingOverTo the target of the leadership transfer in progress, if any
  * @param failure the reason why the replica stopped, if it did
  */
@@ -55,14 +56,16 @@ public record RaftStatus(
     /**
      * The leader's view of one peer.
      *
-     * @param state PROBE, REPLICATE or SNAPSHOT
-     * @param caughtUp whether the peer is close enough to the end of the log to be promoted
+     * @param state the replication state: PROBE, REPLICATE or SNAPSHOT
+     * @param caughtUp whether the peer is close enough to the end of the log to be promoted to a voter
      * @param diskSlow whether the peer's disk is slow or full
-     * @param hollow whether the peer lacks entries that the state refers to, or has not reported its log range yet (D2)
-     * @param silent whether the peer has no stream or has not responded within the maximum election timeout; membership
-     *     changes then count it as failed
+     * @param hollow whether the peer lacks old entries that the state machine still needs to read, or has not yet
+     *     reported which entries it has (D2)
+     * @param silent whether the peer is disconnected or has not responded within the maximum election timeout;
+     *     membership changes then count it as failed
      * @param silentNanos the time since the peer's last response, or since this leader was elected
-     * @param answered whether the peer has ever responded to this leader; if not, its earlier downtime is unknown
+     * @param answered whether the peer has ever responded to this leader; if not, it may have been down for longer than
+     *     {@code silentNanos}
      */
     public record PeerStatus(
             ReplicaId id,

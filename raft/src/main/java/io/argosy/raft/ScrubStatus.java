@@ -3,9 +3,10 @@ package io.argosy.raft;
 import java.util.List;
 
 /**
- * The scrubber's progress, and the corruption found since the process started.
+ * The progress of the scrubber, which rereads all stored data to verify its checksums, and the corruption found since
+ * the process started.
  *
- * @param running whether a pass is in progress
+ * @param running whether a pass over the data is in progress
  * @param finished the number of completed passes
  * @param doneBytes the bytes verified in the current or last pass
  * @param totalBytes the total bytes of that pass

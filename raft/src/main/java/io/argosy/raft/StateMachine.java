@@ -17,8 +17,8 @@ public interface StateMachine {
     long durableAppliedIndex();
 
     /**
-     * Applies a batch of consecutive committed entries that starts at {@code lastApplied + 1}. On return, the results
-     * of the proposals are decided and the state is visible to readers.
+     * Applies a batch of consecutive committed entries that starts right after the last applied entry. When this method
+     * returns, the result of each command must be decided, and the new state must be visible to readers.
      *
      * @throws NoSpaceException if the state cannot be written now; the same batch is retried before any other
      * @throws RuntimeException on any other failure, which stops the replica (R42)
@@ -26,17 +26,18 @@ public interface StateMachine {
     void apply(List<LogEntry> entries);
 
     /**
-     * Returns false while the state's disk is full. The replica then accepts no new entries, and transfers leadership
-     * if it can (R35). May be called from any thread.
+     * Returns false while the disk that stores the state machine's data is full. The replica then accepts no new
+     * entries, and transfers leadership if it can (R35). May be called from any thread.
      */
     default boolean hasSpace() {
         return true;
     }
 
     /**
-     * Returns whether this command must be applied before the log can be trimmed. Such a command is accepted even when
-     * the log has reached {@link RaftConfig.StorageConfig#maxBytes}, provided that the disk has space. It may exceed
-     * that limit by up to two segments plus one maximum-size entry. May be called from any thread.
+     * Returns whether this command helps to free disk space, because the log can be trimmed only after it is applied.
+     * Such a command is accepted even when the log has reached {@link RaftConfig.StorageConfig#maxBytes}, provided that
+     * the disk has space. The log may then exceed that limit by up to two segments plus one maximum-size entry. May be
+     * called from any thread.
      */
     default boolean freesSpace(ByteBuffer payload) {
         return false;
@@ -52,8 +53,8 @@ public interface StateMachine {
 
     /**
      * Durably replaces the state with a snapshot that {@link #snapshot} wrote on any replica. Must not modify the
-     * files, because the call is repeated after a crash. Runs on the applier thread between two batches, or before the
-     * node starts.
+     * snapshot's files, because the call is repeated after a crash. Runs before the node starts, or on the applier
+     * thread between two batches of entries.
      *
      * @throws IOException if the snapshot cannot be restored, which stops the replica
      */
@@ -74,9 +75,9 @@ public interface StateMachine {
     }
 
     /**
-     * Verifies the checksums of one file of the durable state. Runs on a separate thread.
+     * Verifies the checksums of the next file of the durable state, in file name order. Runs on a separate thread.
      *
-     * @param name selects the first file whose name sorts after this name; empty for the first file
+     * @param name the name of the previously verified file, or empty to start with the first file
      * @return the result, or empty if there are no more files
      */
     default Optional<CheckedFile> checkFileAfter(String name) {
@@ -91,11 +92,15 @@ public interface StateMachine {
     record CheckedFile(String name, long sizeBytes, Optional<String> problem) {}
 
     /**
-     * Called when this replica gains or loses leadership. Runs in the event loop, on any thread, and must not block.
+     * Called when this replica gains or loses leadership. Runs on whichever thread is executing the Raft event loop,
+     * and must not block.
      */
     default void roleChanged(RoleChange change) {}
 
-    /** The state's disk is full. No data is lost, and the same call succeeds once there is free space. */
+    /**
+     * Thrown when entries cannot be applied because the state machine's disk is full. No data is lost, and the same
+     * call succeeds once there is free space.
+     */
     final class NoSpaceException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

@@ -22,8 +22,8 @@ final class RegistrationDecoder {
     private static final int GROUP_CHARS_MAX = 127;
 
     /**
-     * The upper limit on the time for which a replica can claim that its group has owned its name. One century still
-     * fits into a long when converted to nanoseconds.
+     * The cap on how long a registering replica can claim that its broker group has owned its group name. The cap is
+     * one century, which still fits into a long when converted to nanoseconds.
      */
     private static final long HELD_SECONDS_MAX = TimeUnit.DAYS.toSeconds(36_500);
 

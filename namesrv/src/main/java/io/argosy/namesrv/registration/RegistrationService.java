@@ -17,7 +17,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves the registration stream that each broker keeps open. Every update gets exactly one response. */
+/**
+ * Serves the gRPC stream on which each broker registers its addresses and topics with this name server and sends
+ * heartbeats. Every message from the broker gets exactly one response.
+ */
 public final class RegistrationService extends RegistrationGrpc.RegistrationImplBase {
 
     private static final Logger log = LoggerFactory.getLogger(RegistrationService.class);
@@ -106,7 +109,8 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
         private RegistrationAck answer(RegistrationResult verdict) {
             RegistrationAck.Builder ack = RegistrationAck.newBuilder();
             if (verdict instanceof RegistrationResult.Rejected rejected) {
-                // A rejection repeats with every heartbeat, so each reason is logged only once.
+                // Log each rejection reason only once, because a rejected broker is rejected again with every
+                // heartbeat.
                 if (!rejected.reason().equals(lastRejection)) {
                     lastRejection = rejected.reason();
                     if (rejected.notYet()) {

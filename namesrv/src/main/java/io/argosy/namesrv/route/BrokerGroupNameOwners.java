@@ -13,19 +13,27 @@ import java.util.stream.Collectors;
 
 /**
  * Tracks which broker group owns each group name, so that clients are never routed to a different group that was given
- * the same name by mistake (docs/adr/0009). Guarded by the table's monitor.
+ * the same name by mistake (docs/adr/0009). Guarded by the monitor of the route table.
  *
- * <p>A name is reserved while a replica of its owner is connected, and afterwards for as long as the group had owned
- * it, up to one day. After a restart the name server has no reservations, and replicas report how long they have owned
- * the name. The group that owned it longer wins. A group that never owned it waits until the others have had time to
- * connect.
+ * <p>A name is reserved while a replica of its owner is connected. After the last replica disconnects, the name stays
+ * reserved for as long again as the group had owned it, up to one day.
+ *
+ * <p>A restarted name server has no reservations, so replicas report how long their group has owned its name. If two
+ * groups claim a name, the one that has owned it longer wins. A group that has never owned its name must wait until a
+ * previous owner has had time to connect.
  */
 final class BrokerGroupNameOwners {
 
-    /** Time after startup for previous owners to reconnect, which normally takes a second or two. */
+    /**
+     * The time after the name server starts during which a broker group name is not given to a new owner, so that its
+     * previous owner can reconnect first. Reconnecting normally takes a second or two.
+     */
     static final Duration GRACE = Duration.ofSeconds(3);
 
-    /** Time after startup during which a group that owned a name longer can reclaim it from a connected group. */
+    /**
+     * The time after the name server starts during which a broker group can take its name back from another connected
+     * group that has owned the name for less time.
+     */
     static final Duration RECLAIM_WINDOW = Duration.ofMinutes(10);
 
     static final Duration KEPT_MAX = Duration.ofDays(1);
@@ -48,7 +56,10 @@ final class BrokerGroupNameOwners {
     private static final class NameReservation {
         final UUID groupUuid;
         final long sinceNanos;
-        /** How long the group owned the name before this name server process started, as its replicas report. */
+        /**
+         * How long the broker group had owned its name before this name server process started, as reported by the
+         * group's replicas.
+         */
         long heldBeforeNanos;
 
         long heardNanos;
@@ -68,7 +79,7 @@ final class BrokerGroupNameOwners {
     private record ClientEndpoint(String host, int port) {}
 
     /**
-     * Returns the reason why the group cannot use its name now, or empty if it can.
+     * Returns the reason why the registering broker group cannot use its group name now, or empty if it can.
      *
      * @param connected whether a replica of the name's current owner is connected
      */
@@ -112,8 +123,8 @@ final class BrokerGroupNameOwners {
     }
 
     /**
-     * Returns whether the registering broker group listens on an address of the group that owns the name. If so, the
-     * owner cannot come back at that address.
+     * Returns whether the registering broker group listens on an address of the disconnected group that owns the same
+     * group name. If so, the old owner cannot come back at that address, and the name can be reassigned.
      */
     private static boolean reusesAddressOf(NameReservation owner, ReplicaRegistration newcomer) {
         return places(newcomer.replicas()).stream().anyMatch(owner.places::contains);
@@ -124,7 +135,7 @@ final class BrokerGroupNameOwners {
         return nowNanos - owner.heardNanos >= keptNanos;
     }
 
-    /** Records that the registering group owns its name. */
+    /** Records that the broker group of an accepted registration owns its group name. */
     void accepted(ReplicaRegistration state, long nowNanos) {
         String name = state.fence().groupName();
         NameReservation owner = owners.get(name);
@@ -140,7 +151,9 @@ final class BrokerGroupNameOwners {
         owner.places = places(state.replicas());
     }
 
-    /** Records a heartbeat from the owner of the name. */
+    /**
+     * Records a heartbeat from the broker group that owns the given group name, which extends the name's reservation.
+     */
     void recordHeartbeat(String name, long nowNanos) {
         NameReservation owner = owners.get(name);
         if (owner != null) {
@@ -153,7 +166,10 @@ final class BrokerGroupNameOwners {
         return owners.containsKey(name);
     }
 
-    /** Releases the name immediately, because its group was removed from the cluster. */
+    /**
+     * Ends the reservation of a broker group name immediately, because the group that owned it was removed from the
+     * cluster.
+     */
     void release(String name, UUID groupUuid) {
         NameReservation owner = owners.get(name);
         if (owner != null && owner.groupUuid.equals(groupUuid)) {

@@ -10,12 +10,12 @@ import java.util.UUID;
 /**
  * An immutable view of a broker group's route, for clients and tools.
  *
- * @param leader empty while no replica claims leadership in the term
- * @param replicas sorted by ID, so that every name server responds in the same order
- * @param leaving whether the broker group is being drained
- * @param noSettings whether the leader has reported that it has no cluster settings
- * @param formerReaders set once the broker group has expired: the consumer groups that start at the latest offset, with
- *     the topics that they consumed there
+ * @param leader the leader's replica ID, or empty while no replica claims leadership in the term
+ * @param replicas the replicas sorted by ID, so that every name server lists them in the same order
+ * @param leaving whether the broker group is being drained before its removal
+ * @param noSettings whether the leader has reported that its group has not stored the cluster-wide settings
+ * @param formerReaders the consumer groups that are configured to start at the latest offset, each with the topics that
+ *     it consumed in this broker group; empty until all replicas of this broker group have stopped sending heartbeats
  */
 public record BrokerGroupRoute(
         String name,

@@ -16,10 +16,16 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The route table's mutable entry for one broker group. Guarded by the table's monitor. */
+/**
+ * The name server's mutable record of one broker group: its replicas, leader and topics. Guarded by the monitor of the
+ * route table.
+ */
 final class BrokerGroupRouteState {
 
-    /** Time without a heartbeat after which a process no longer counts as alive. Replicas send one per second. */
+    /**
+     * The time without a heartbeat after which a registered broker process no longer counts as alive, so that another
+     * process may register as the same replica. Replicas send one heartbeat per second.
+     */
     private static final long ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     final String name;
@@ -31,21 +37,30 @@ final class BrokerGroupRouteState {
     private Optional<Integer> leader = Optional.empty();
     private AutoCreate autoCreate = AutoCreate.getDefaultInstance();
 
-    /** Retry policies of consumer groups, from the latest registration. Each replica reports changes. */
+    /**
+     * The custom retry policies of consumer groups, as listed in the latest registration from any replica. Every
+     * replica registers again when a policy changes.
+     */
     private List<GroupRetries> retries = List.of();
 
     /**
      * The consumer groups that consumed this broker group's topics and are configured to start at the latest offset.
-     * The list is filled when the broker group expires.
+     * The list is empty until all replicas of the broker group have stopped sending heartbeats and expired.
      */
     private List<GroupRetries> formerReaders = List.of();
 
-    /** Whether the broker group is being drained, as of {@link #topicsVersion}. */
+    /**
+     * Whether the broker group is being drained before its removal. The value comes from the full registration with the
+     * newest topic list ({@link #topicsVersion}).
+     */
     private boolean leaving;
 
     /** Version of the topic list, or -1 if no topic list is known. */
     private long topicsVersion = -1;
-    /** The last known replicas, kept after all of them have expired. */
+    /**
+     * The broker group's last known replicas. They are kept so that the group can still be listed after all its
+     * replicas have stopped sending heartbeats and expired.
+     */
     private List<ReplicaRoute> last = List.of();
 
     BrokerGroupRouteState(RegistrationFencingToken fence) {
@@ -54,7 +69,7 @@ final class BrokerGroupRouteState {
         this.recoveryEpoch = fence.recoveryEpoch();
     }
 
-    /** A registered replica that has not expired. */
+    /** A replica that has registered with this name server and has sent a heartbeat within the expiry time. */
     private static final class ReplicaState {
         final long session;
         final List<ReplicaAddress> replicas;
@@ -98,7 +113,10 @@ final class BrokerGroupRouteState {
                 && nowNanos - replica.lastSeenNanos < ALIVE_NANOS;
     }
 
-    /** Registers a replica. The new stream replaces the replica's older stream, whose closing is then ignored. */
+    /**
+     * Applies a replica's full registration. The given session replaces any older registration stream of that replica,
+     * so the replica stays connected when the older stream closes.
+     */
     void register(long session, ReplicaRegistration state, long nowNanos) {
         registered.put(state.replicaId(), new ReplicaState(session, state, nowNanos));
         autoCreate = state.autoCreate();
@@ -112,7 +130,10 @@ final class BrokerGroupRouteState {
         }
     }
 
-    /** Records a heartbeat. Returns false if the replica is not registered with this session. */
+    /**
+     * Records a replica's heartbeat. Returns false if the replica is not registered, or is registered through a
+     * different stream than the given session.
+     */
     boolean recordHeartbeat(long session, int replicaId, RegistrationFencingToken fence, long nowNanos) {
         ReplicaState replica = registered.get(replicaId);
         if (replica == null || replica.session != session) {
@@ -124,7 +145,10 @@ final class BrokerGroupRouteState {
         return true;
     }
 
-    /** Applies a topic delta. Returns false if its base version is newer than the known version. */
+    /**
+     * Applies an incremental update to the topic list. Returns false if the update builds on a newer version of the
+     * list than this name server has, which means that an earlier update was missed.
+     */
     boolean change(TopicChanges changes) {
         if (changes.version() <= topicsVersion) {
             return true;
@@ -142,7 +166,10 @@ final class BrokerGroupRouteState {
         return topicsVersion >= version;
     }
 
-    /** Marks the replica as disconnected. Returns false if the session is not the replica's current session. */
+    /**
+     * Marks a replica as disconnected because its registration stream has ended. Does nothing and returns false if the
+     * given session is not the replica's current stream.
+     */
     boolean disconnected(long session, int replicaId) {
         ReplicaState replica = registered.get(replicaId);
         if (replica == null || replica.session != session) {
@@ -156,8 +183,9 @@ final class BrokerGroupRouteState {
     }
 
     /**
-     * Removes replicas without a heartbeat since the deadline. When the last replica expires, all topics except FIFO
-     * topics are removed too, so that a send can auto-create them in another broker group.
+     * Removes the replicas that have sent no heartbeat since the deadline. When the last replica is removed, the broker
+     * group's topics are removed too, so that a send can auto-create them in another broker group. Only FIFO topics are
+     * kept.
      */
     void expireReplicas(long deadlineNanos) {
         List<ReplicaRoute> before = replicas();
@@ -179,8 +207,9 @@ final class BrokerGroupRouteState {
     }
 
     /**
-     * Updates the term and leader, ignoring updates from older terms. Within a term, only the leader's own updates
-     * change the leader. A leader that has lost its majority steps down without changing the term.
+     * Updates the broker group's term and leader from a replica's report, ignoring reports from older terms. Within a
+     * term, only the leader's own reports can change the recorded leader. That happens when a leader loses its
+     * majority, because it steps down without changing the term.
      */
     private void updateTerm(int replicaId, RegistrationFencingToken fence) {
         if (fence.term() > term) {
@@ -191,7 +220,10 @@ final class BrokerGroupRouteState {
         }
     }
 
-    /** Returns the namespace list that each registered replica has reported. */
+    /**
+     * Returns, for each registered replica, its list of the client namespaces that are isolated (that have their own
+     * topics and consumer groups).
+     */
     Stream<SeparateNamespaces> namespaces() {
         return registered.values().stream().map(replica -> replica.namespaces);
     }
@@ -214,7 +246,8 @@ final class BrokerGroupRouteState {
                 topics.size(),
                 autoCreate,
                 leaving,
-                // Only the leader's report is used, because followers may lag behind in the log.
+                // Only the leader's report tells whether the group lacks the cluster-wide settings, because a follower
+                // may lag behind in the log.
                 leader.map(registered::get)
                         .filter(leading -> leading.namespaces.getNone())
                         .isPresent(),
@@ -222,8 +255,9 @@ final class BrokerGroupRouteState {
     }
 
     /**
-     * Returns the replicas, preferring each replica's address from its own registration. The leader's list determines
-     * membership, because other replicas, especially a removed one, may not know of a removal yet.
+     * Returns the replicas of the broker group. Each address is taken from that replica's own registration if there is
+     * one. Which replicas are members is taken from the leader's registration, because other replicas, especially a
+     * removed one, may not know of a removal yet.
      */
     private List<ReplicaRoute> replicas() {
         if (isExpired()) {

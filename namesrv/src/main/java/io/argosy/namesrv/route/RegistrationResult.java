@@ -5,11 +5,15 @@ public sealed interface RegistrationResult {
 
     record Accepted() implements RegistrationResult {}
 
-    /** The table lacks the state on which the update is based, so the replica must send a full registration. */
+    /**
+     * The result when the name server lacks the earlier state on which a heartbeat or incremental update builds. The
+     * replica must then send a full registration.
+     */
     record FullStateRequired() implements RegistrationResult {}
 
     /**
-     * The update was rejected because it is stale or another broker group owns the name.
+     * The result when a registration update is rejected, because it is stale or another broker group owns the group
+     * name.
      *
      * @param notYet whether the rejection is temporary, because this name server has just started
      */

@@ -8,15 +8,15 @@ import io.argosy.proto.v1.TopicRoute;
 import java.util.List;
 
 /**
- * A full registration: everything that one replica reports about its broker group.
+ * A full registration: everything that one replica reports to a name server about its broker group.
  *
  * @param replicas all replicas of the group, including the sender
- * @param heldNanos how long this name server has accepted the group under its name, across name server restarts, as far
- *     as the replica remembers
- * @param incarnation identifies the replica's process; 0 if not reported
- * @param namespaces the client namespaces that the cluster isolates, as known to the replica
+ * @param heldNanos how long the group has owned its name at this name server, including the time before name server
+ *     restarts, as far as the replica remembers
+ * @param incarnation a number that identifies the replica's process and changes on restart; 0 if not reported
+ * @param namespaces the client namespaces that have their own topics and consumer groups, as known to the replica
  * @param retries the custom retry policies of consumer groups
- * @param leaving whether the broker group is being drained
+ * @param leaving whether the broker group is being drained before its removal
  */
 public record ReplicaRegistration(
         int replicaId,

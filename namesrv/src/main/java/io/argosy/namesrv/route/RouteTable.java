@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The routes of all broker groups that have recently registered with this name server. Thread-safe.
  *
- * <p>One monitor guards all state. Updates are short and arrive on one network thread per broker, and a reader must see
- * a consistent leader, replica list and topic list. A queue with a dedicated thread would have no advantage.
+ * <p>One monitor guards all state, so that a reader sees a consistent leader, replica list and topic list. Updates are
+ * short and arrive on one network thread per broker, so handing them to a dedicated thread would have no advantage.
  */
 public final class RouteTable {
 
@@ -42,7 +42,10 @@ public final class RouteTable {
     private final Map<String, BrokerGroupRouteState> groups = new TreeMap<>();
     private final Map<Long, RejectedReplica> rejected = new TreeMap<>();
 
-    /** Recently removed broker groups. A lagging replica may not know of the removal and try to register again. */
+    /**
+     * The broker groups that were recently removed from the cluster. They are remembered in order to reject a lagging
+     * replica that does not know of the removal and tries to register again.
+     */
     private final Deque<RegistrationFencingToken> gone = new ArrayDeque<>();
 
     private long sessions;
@@ -50,30 +53,38 @@ public final class RouteTable {
     private volatile boolean accessOn;
 
     /**
-     * Creates an empty table.
+     * Creates an empty route table.
      *
-     * @param expiry the time without a heartbeat after which a replica expires; a group expires with its last replica
-     * @param startNanos the current time, if groups may have registered with this name server before a restart
+     * @param expiry the time without a heartbeat after which a replica is dropped from the routes; a broker group is
+     *     dropped with its last replica
+     * @param startNanos the current time, or empty if no broker group can have registered with this name server before
+     *     it started
      */
     public RouteTable(Duration expiry, OptionalLong startNanos) {
         this.expiryNanos = expiry.toNanos();
         this.owners = new BrokerGroupNameOwners(expiry, startNanos);
     }
 
-    /** The state of one registration stream. Its methods may be called from any thread, but not concurrently. */
+    /**
+     * The state of the gRPC stream on which one replica registers and sends heartbeats. Its methods may be called from
+     * any thread, but not concurrently.
+     */
     public final class RegistrationSession {
 
         private final long number;
         private Optional<RegistrationFencingToken> fence = Optional.empty();
         private int replicaId;
-        /** The replica's last full registration, without topics. */
+        /** The last full registration that the replica sent on this stream, with the topic list omitted. */
         private Optional<ReplicaRegistration> registration = Optional.empty();
 
         private RegistrationSession(long number) {
             this.number = number;
         }
 
-        /** Applies a full registration, unless the table has newer state under the group's name. */
+        /**
+         * Applies a full registration, which lists all replicas and topics of a broker group. Rejects it if it is stale
+         * or conflicts with the current holder of the group name or replica ID.
+         */
         public RegistrationResult full(ReplicaRegistration state, long nowNanos) {
             synchronized (RouteTable.this) {
                 registration = Optional.of(state.summary(state.fence()));
@@ -115,7 +126,8 @@ public final class RouteTable {
         }
 
         /**
-         * Handles the removal of the replica's group from the cluster: drops its route and rejects later registrations.
+         * Handles a replica's report that its broker group was removed from the cluster. Drops the group's route, and
+         * rejects the group's later registrations.
          */
         public RegistrationResult gone(ReplicaRegistration state) {
             synchronized (RouteTable.this) {
@@ -144,21 +156,24 @@ public final class RouteTable {
                     "broker group " + left.groupName() + " was removed from the cluster: stop this process", false);
         }
 
-        /** Applies a topic delta and updates the term and leader. */
+        /** Applies an incremental update to the broker group's topic list, and updates the group's term and leader. */
         public RegistrationResult delta(RegistrationFencingToken newer, TopicChanges changes, long nowNanos) {
             synchronized (RouteTable.this) {
                 return update(newer, nowNanos, group -> acceptedIf(group.change(changes)));
             }
         }
 
-        /** Records a heartbeat and updates the term and leader. */
+        /** Records a replica's heartbeat, and updates the term and leader of its broker group. */
         public RegistrationResult heartbeat(RegistrationFencingToken newer, long topicsVersion, long nowNanos) {
             synchronized (RouteTable.this) {
                 return update(newer, nowNanos, group -> acceptedIf(group.knowsTopicsUpTo(topicsVersion)));
             }
         }
 
-        /** Marks the replica as disconnected when its stream ends. The group's route stays until it expires. */
+        /**
+         * Marks the replica as disconnected when its registration stream ends. The route of its broker group is kept
+         * until the heartbeats of all the group's replicas have expired.
+         */
         public void closed() {
             synchronized (RouteTable.this) {
                 rejected.remove(number);
@@ -197,7 +212,10 @@ public final class RouteTable {
             return change.apply(group);
         }
 
-        /** Returns the rejection if this replica's updates must not be applied (D4). */
+        /**
+         * Returns a rejection if the replica's updates must not be applied, because they are stale, its broker group
+         * was removed, or its group name or replica ID is taken (D4). Otherwise returns empty.
+         */
         private Optional<RegistrationResult> rejection(ReplicaRegistration state, long nowNanos) {
             if (isGone(state.fence())) {
                 return Optional.of(wasRemoved(state.fence()));
@@ -242,8 +260,9 @@ public final class RouteTable {
     }
 
     /**
-     * Removes replicas whose heartbeats have expired. Must be called periodically. A group without replicas stays
-     * listed while its name is reserved, so that operators can see that it is missing.
+     * Removes the replicas that have sent no heartbeat for the expiry time. Must be called periodically. A broker group
+     * without replicas stays listed for as long as its name is reserved for it, so that operators can see that the
+     * group is missing.
      */
     public synchronized void expire(long nowNanos) {
         for (BrokerGroupRouteState group : groups.values()) {
@@ -262,12 +281,17 @@ public final class RouteTable {
         learnNamespaces();
     }
 
-    /** Returns the number of broker groups that have not expired. */
+    /**
+     * Returns the number of broker groups in which at least one replica has sent a heartbeat within the expiry time.
+     */
     public synchronized long groupsWithRoutes() {
         return groups.values().stream().filter(group -> !group.isExpired()).count();
     }
 
-    /** Returns whether the group was removed. A group forcibly recovered from a backup counts as a different group. */
+    /**
+     * Returns whether the broker group was removed from the cluster. A group that was forcibly recovered from a backup
+     * has a new recovery epoch, and counts as a different group.
+     */
     private boolean isGone(RegistrationFencingToken fence) {
         return gone.stream()
                 .anyMatch(left ->
@@ -280,8 +304,9 @@ public final class RouteTable {
                 .toList();
         Optional<SeparateNamespaces> newest = told.stream().max(NEWER);
         namespaces = newest.map(known -> Namespaces.of(known.getNamesList())).orElse(Namespaces.NONE);
-        // Access control counts as on only if every replica with the newest namespace list reports it as on. Replicas
-        // of older versions omit the flag, and they cannot authorize route queries for the name server.
+        // Replicas report whether access control is on together with their list of namespaces. It counts as on only if
+        // all replicas with the newest list say so. Replicas of older versions omit the flag, and could not authorize
+        // the route queries that the name server would forward to them.
         accessOn = newest.isPresent()
                 && told.stream()
                         .filter(each -> NEWER.compare(each, newest.get()) == 0)
@@ -293,7 +318,10 @@ public final class RouteTable {
         return accessOn;
     }
 
-    /** Returns the client namespaces that the cluster isolates, from the newest list that any replica has reported. */
+    /**
+     * Returns the client namespaces that have their own topics and consumer groups, according to the newest list that
+     * any replica has reported.
+     */
     public Namespaces namespaces() {
         return namespaces;
     }
@@ -343,7 +371,7 @@ public final class RouteTable {
         return places;
     }
 
-    /** A topic's route in one of the broker groups that host it. */
+    /** One broker group that hosts a topic, together with the topic's queue count and settings in that group. */
     public record TopicPlacement(BrokerGroupRoute group, TopicRoute topic) {}
 
     private Optional<Rejected> refusal(ReplicaRegistration state, long nowNanos) {

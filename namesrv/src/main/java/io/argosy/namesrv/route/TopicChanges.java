@@ -3,7 +3,10 @@ package io.argosy.namesrv.route;
 import io.argosy.proto.v1.TopicRoute;
 import java.util.List;
 
-/** The topic changes between two versions. A topic that changed several times appears only with its last state. */
+/**
+ * The differences between two versions of a broker group's topic list. A topic that changed several times appears only
+ * once, with its latest state.
+ */
 public record TopicChanges(long baseVersion, long version, List<TopicRoute> changed, List<String> deleted) {
 
     public TopicChanges {

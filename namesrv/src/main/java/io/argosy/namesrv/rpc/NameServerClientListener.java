@@ -57,12 +57,12 @@ public final class NameServerClientListener implements AutoCloseable {
     }
 
     /**
-     * Starts the listener. The callbacks may be called from any thread.
+     * Starts listening for clients. The suppliers and functions passed here may be called from any thread.
      *
-     * @param namespaces supplies the client namespaces that the cluster isolates
+     * @param namespaces supplies the client namespaces that have their own topics and consumer groups
      * @param retries looks up the custom retry policy of a consumer group
      * @param accessOn whether access control is enabled, in which case brokers must authorize route queries
-     * @param remoting whether remoting clients are also accepted
+     * @param remoting whether clients of RocketMQ's remoting protocol are also accepted
      * @throws IOException if the address cannot be bound
      */
     public static NameServerClientListener start(
@@ -133,8 +133,9 @@ public final class NameServerClientListener implements AutoCloseable {
     }
 
     /**
-     * Rejects a route query that no broker authorized in time. Only brokers know the users, and a client could
-     * otherwise bypass their check by setting a short deadline.
+     * Rejects a route query that was forwarded to a broker for authorization but got no response in time. The name
+     * server cannot authorize queries itself, because only brokers know the users. If it answered anyway, a client
+     * could bypass authorization by setting a short deadline.
      */
     private static void rejectUnverified(IncomingCall call) {
         call.reject(

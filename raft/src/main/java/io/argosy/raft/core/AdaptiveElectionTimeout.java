@@ -10,7 +10,10 @@ package io.argosy.raft.core;
  */
 final class AdaptiveElectionTimeout {
 
-    /** Maximum factor for the timeouts. With default timing, they grow from 0.3-0.6 s to 1.5-3 s. */
+    /**
+     * The maximum factor by which the election timeouts are lengthened on a lossy network. With default timing, they
+     * grow from 0.3-0.6 s to at most 1.5-3 s.
+     */
     static final int STRETCH_MAX = 5;
 
     private static final int MARGIN = 4;
@@ -21,8 +24,8 @@ final class AdaptiveElectionTimeout {
     private final long timeoutMaxNanos;
 
     /**
-     * The three longest gaps between a peer's messages, in descending order, for the current and for the previous 30 s
-     * period.
+     * The three longest gaps between consecutive messages from a peer in the current 30 s period, in descending order.
+     * The field {@code older} holds the same for the previous period.
      */
     private long[] newer = new long[3];
 
@@ -39,7 +42,8 @@ final class AdaptiveElectionTimeout {
 
     /** Records the gap between two messages from a replica that normally sends one per heartbeat interval. */
     void recordGap(long silenceNanos, long nowNanos) {
-        // Ignore gaps of normal length, and gaps above the maximum timeout, which packet loss cannot explain.
+        // Ignore gaps of up to two heartbeat intervals, which are normal. Also ignore gaps longer than the longest
+        // possible election timeout, which packet loss cannot explain.
         if (silenceNanos <= ordinaryNanos || silenceNanos > timeoutMaxNanos) {
             return;
         }
@@ -54,7 +58,10 @@ final class AdaptiveElectionTimeout {
         stretch = stretchNow();
     }
 
-    /** Returns the configured timeout, lengthened according to the recent gaps between a peer's messages. */
+    /**
+     * Returns the given election timeout, lengthened if peers' messages have recently arrived with long gaps, which
+     * indicates packet loss.
+     */
     long stretched(long configuredNanos, long nowNanos) {
         rollWindow(nowNanos);
         return stretch == 1 ? configuredNanos : (long) (configuredNanos * stretch);

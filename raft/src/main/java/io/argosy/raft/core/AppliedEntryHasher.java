@@ -4,9 +4,9 @@ import io.argosy.raft.LogEntry;
 
 /**
  * Hashes the applied log entries, so that replicas can detect that they applied different entries. There is one hash
- * for each window, which is a block of 1,024 consecutive entries: {@code 1024 k + 1} to {@code 1024 (k + 1)}. The
- * hashes are independent of each other, so replicas that started at different indexes can still compare them. A payload
- * contributes its existing checksum.
+ * for each block of 1,024 consecutive entries: {@code 1024 k + 1} to {@code 1024 (k + 1)}. The hashes are independent
+ * of each other, so replicas that started at different indexes can still compare them. Payloads are not reread, because
+ * their existing checksums are hashed instead.
  */
 public final class AppliedEntryHasher {
 

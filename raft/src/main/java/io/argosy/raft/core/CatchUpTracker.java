@@ -1,9 +1,9 @@
 package io.argosy.raft.core;
 
 /**
- * Decides whether a replica has caught up (R51). It must be at most {@link #ENTRIES_MAX} entries behind, and have all
- * entries that the leader had one to two seconds ago. The time condition matters when entries are large, and the count
- * condition when nothing is being written.
+ * Decides whether a replica has caught up with the leader (R51). The replica must be at most {@link #ENTRIES_MAX}
+ * entries behind, and must have all entries that the leader had one to two seconds ago. The first condition matters
+ * when nothing is being written, and the second when entries are large.
  */
 final class CatchUpTracker {
 

@@ -4,9 +4,9 @@ package io.argosy.raft.core;
 final class DiskHealth {
 
     /**
-     * How long the disk must stay full, or stay free, before that condition counts as lasting. The unit is the maximum
-     * election timeout, which gives 12 s with default timing. That is long enough to trim an oversized log, and to see
-     * whether the freed space fills up again immediately.
+     * How long the disk must stay full before it counts as lastingly full, and how long it must then have space before
+     * it counts as recovered. The unit is the maximum election timeout, which gives 12 s with default timing. That is
+     * long enough to trim an oversized log, and to see whether the freed space fills up again immediately.
      */
     private static final int SETTLED_TIMEOUTS = 20;
 
@@ -27,7 +27,7 @@ final class DiskHealth {
     }
 
     /**
-     * Updates the slow-disk state.
+     * Updates whether the disk counts as slow, based on how long its oldest operation has been running.
      *
      * @param oldestPendingNanos the age of the oldest unfinished write or fsync, or 0 if there is none
      */

@@ -3,8 +3,9 @@ package io.argosy.raft.core;
 import java.util.ArrayDeque;
 
 /**
- * Tracks which entries and hard state are on stable storage. Write requests are recorded in order. Each completion
- * confirms the log as it was when the request was issued, minus any entries truncated since.
+ * Tracks which log entries, and which term and vote, are on stable storage. Write requests are recorded in the order in
+ * which they are issued. A completed request makes the log durable up to the last index at the time of that request,
+ * except for entries that have been truncated since.
  */
 final class DurabilityTracker {
 
@@ -47,10 +48,10 @@ final class DurabilityTracker {
     }
 
     /**
-     * Records that all write requests up to the sequence number are durable.
+     * Records that all write requests up to the given sequence number are durable.
      *
      * @param currentTerm the current term. A request issued in an older term never advances the durable index (R39).
-     *     Its entries are confirmed by the later request that stores the new term
+     *     The entries of such a request count as durable only when the later request that stores the new term completes
      */
     void persisted(long sequence, long currentTerm) {
         if (sequence > lastSequence) {
@@ -65,7 +66,10 @@ final class DurabilityTracker {
         }
     }
 
-    /** Records that the log was durably reset to start after the index, discarding all earlier writes. */
+    /**
+     * Records that the log on disk was emptied and now starts after the given index. Writes that were issued earlier
+     * can no longer advance the durable index beyond that index.
+     */
     void resetAfter(long index) {
         durableIndex = index;
         for (PendingWrite request : requests) {

@@ -4,11 +4,11 @@ import io.argosy.raft.ReplicaId;
 import java.util.Optional;
 
 /**
- * The state that must be durable before any message reports it (Raft paper, figure 2; R1).
+ * The term and vote of a replica, which must be durable before any message reveals them (Raft paper, figure 2; R1).
  *
- * @param reached the end of the log before this replica discarded lost entries, or {@link LogEnd#NONE}. The replica may
- *     have acknowledged those entries, so it votes as if its log still ended there until the log reaches that point
- *     again
+ * @param reached where the log ended before this replica discarded corrupt or missing entries, or {@link LogEnd#NONE}.
+ *     The replica may have acknowledged those entries, so it votes as if it still had them until its log has grown back
+ *     to that point
  */
 public record HardState(long term, Optional<ReplicaId> votedFor, LogEnd reached) {
     /**

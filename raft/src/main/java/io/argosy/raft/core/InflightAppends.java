@@ -1,12 +1,16 @@
 package io.argosy.raft.core;
 
 /**
- * The unacknowledged append requests to one peer, oldest first. A response frees all requests up to its index and a
- * reset frees all of them, so the byte count cannot leak (R28).
+ * The unacknowledged append requests to one peer, oldest first, with their total size for flow control. A response
+ * removes all requests up to its index, and a reset removes every request. A lost response therefore cannot leave bytes
+ * counted as in flight forever (R28).
  */
 final class InflightAppends {
 
-    /** Maximum requests in flight. Further entries wait and are sent as one batch, which is more efficient. */
+    /**
+     * The maximum number of unacknowledged append requests to one peer. Further entries wait and are later sent as one
+     * batch, which is more efficient.
+     */
     static final int MESSAGES_MAX = 64;
 
     private final long[] lastIndexes = new long[MESSAGES_MAX];

@@ -21,7 +21,10 @@ final class LeadershipTransfer {
         return target;
     }
 
-    /** Returns true once when the target has the whole log, to signal that TimeoutNow must be sent. */
+    /**
+     * Returns whether the leader must now send TimeoutNow, which makes the transfer target start an election. Returns
+     * true only once, as soon as the target has the whole log, unless a resend is allowed later.
+     */
     boolean shouldSend(long targetMatchIndex, long lastIndex) {
         if (asked || targetMatchIndex < lastIndex) {
             return false;
@@ -30,7 +33,10 @@ final class LeadershipTransfer {
         return true;
     }
 
-    /** Allows TimeoutNow to be resent, in case it was lost. A target that is already campaigning ignores it. */
+    /**
+     * Allows the TimeoutNow message to be sent to the transfer target again, in case it was lost. A target that has
+     * already started its election ignores the duplicate.
+     */
     void allowResend() {
         asked = false;
     }

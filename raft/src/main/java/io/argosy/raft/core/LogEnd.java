@@ -7,8 +7,9 @@ public record LogEnd(long term, long index) {
     public static final LogEnd NONE = new LogEnd(0, 0);
 
     /**
-     * Returns whether the last index is unknown, because unsynced entries of this term may have been lost. In an
-     * election, only a log with an entry of a later term then counts as more up to date.
+     * Returns whether the log's true last index is unknown, because entries of this term may have been acknowledged and
+     * then lost before they were fsynced. In an election, another log then counts as more up to date only if it has an
+     * entry of a later term.
      */
     public boolean isUnknown() {
         return index == Long.MAX_VALUE;

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * The leader's side of log replication. It tracks each peer's progress, decides what to send next, and computes the
- * index that a majority has. Appends are built at the end of each event loop iteration, so the sender is always the
- * leader of the term that they carry (R11).
+ * highest index that a majority has stored. Append requests are built only at the end of each event loop iteration, so
+ * a replica that lost leadership during the iteration sends none (R11).
  */
 final class LogReplicator {
 
@@ -37,7 +37,7 @@ final class LogReplicator {
     private List<LogRead> logReads = new ArrayList<>();
     private boolean sendDue;
 
-    // The last batch built, which all up-to-date peers share.
+    // The most recently built batch of entries. It is cached because all up-to-date peers are sent the same batch.
     private List<LogEntry> lastSlice = List.of();
     private long lastSliceFrom;
     private long lastSliceLogEnd;
@@ -56,10 +56,10 @@ final class LogReplicator {
     }
 
     /**
-     * Applies a new membership. Remaining members keep their progress. A leader replicates to removed members until
-     * {@link #dropRemoved}, but they do not count toward a quorum.
+     * Applies a new membership. Members that remain keep their replication progress. A leader keeps replicating to
+     * removed members until {@link #dropRemoved}, but they do not count toward a quorum.
      *
-     * @param sessions the session of each open append stream
+     * @param sessions for each peer with an open append stream, the number that identifies that stream
      */
     void reconfigure(Membership membership, Map<ReplicaId, Long> sessions, boolean leading, long nowNanos) {
         TreeMap<ReplicaId, PeerProgress> next = new TreeMap<>();
@@ -105,7 +105,10 @@ final class LogReplicator {
         return peer;
     }
 
-    /** Sets the time until which removed peers are still replicated to. Called when their removal is committed. */
+    /**
+     * Sets the time at which the leader stops replicating to peers that were removed from the membership. Called when
+     * their removal is committed.
+     */
     void leaveAt(long untilNanos) {
         for (PeerProgress peer : peers) {
             if (peer.leaving && peer.leavesNanos == Long.MAX_VALUE) {
@@ -163,7 +166,10 @@ final class LogReplicator {
         peer.probe(peer.matchIndex > 0 ? peer.matchIndex + 1 : peer.nextIndex, nowNanos);
     }
 
-    /** Schedules a {@link #sendAppends}, because there are new entries or free in-flight capacity. */
+    /**
+     * Schedules a call of {@link #sendAppends}, because there are new entries or a peer has room for more requests in
+     * flight.
+     */
     void wake() {
         sendDue = true;
     }
@@ -217,7 +223,10 @@ final class LogReplicator {
         }
     }
 
-    /** Handles a rejected append. Ignores stale rejections, and never advances the match index (R19). */
+    /**
+     * Handles a peer's rejection of an append request by moving back to an earlier index. Ignores stale rejections, and
+     * never advances the match index (R19).
+     */
     private void onRejected(PeerProgress peer, AppendResponse m, long nowNanos) {
         long rejected = m.index();
         if (rejected < peer.matchIndex || peer.state == ReplicationState.SNAPSHOT) {
@@ -268,8 +277,9 @@ final class LogReplicator {
                     sendDue = true;
                 } else if (peer.state == ReplicationState.SNAPSHOT
                         && nowNanos - peer.progressNanos >= config.electionMaxNanos()) {
-                    // The peer may have more entries than it has acknowledged, and then needs no snapshot. Test that
-                    // with an empty append after the last trimmed index, whose term is still known.
+                    // A peer that is waiting for a snapshot may have more entries than it has acknowledged, and then
+                    // does not need one. Find out by sending an empty append that follows the leader's last trimmed
+                    // entry, whose term is still known.
                     peer.nextIndex = log.firstIndex();
                     peer.emptyAppendDue = true;
                     peer.offerDue = true;
@@ -279,7 +289,7 @@ final class LogReplicator {
         }
     }
 
-    /** Builds all append requests of this iteration. */
+    /** Builds the append requests for all peers. Called at the end of an event loop iteration. */
     void sendAppends(long term, long commitIndex, long nowNanos) {
         sendDue = false;
         for (PeerProgress peer : peers) {
@@ -349,7 +359,10 @@ final class LogReplicator {
         logReads.add(new LogRead(peer.id, peer.session, peer.nextIndex, config.batchBytesMax()));
     }
 
-    /** Sends entries that were read from the disk for a peer, if they still match the log and the peer's next index. */
+    /**
+     * Sends entries that were read from the disk for a lagging peer. Discards them if the log or the peer's next index
+     * has changed since the read was requested.
+     */
     void onLogRead(
             PeerProgress peer, long session, List<LogEntry> entries, long term, long commitIndex, long nowNanos) {
         long from = peer.readFrom;
@@ -451,7 +464,10 @@ final class LogReplicator {
         return quorum.reached();
     }
 
-    /** Returns the highest ReadIndex round that a majority has acknowledged. */
+    /**
+     * Returns the newest round of leadership-confirming heartbeats (Raft's ReadIndex protocol) that a majority of the
+     * voters has acknowledged.
+     */
     long majorityRound() {
         long[] slots = quorum.slots();
         int count = 0;
@@ -478,7 +494,8 @@ final class LogReplicator {
     }
 
     /**
-     * Returns whether some voter is responsive, is replicating and has a healthy disk, so that it could be the leader.
+     * Returns whether another voter could take over as the leader: it has responded within the time span, is accepting
+     * entries normally, and has a healthy disk.
      */
     boolean hasHealthySuccessor(long nowNanos, long spanNanos) {
         for (PeerProgress peer : peers) {

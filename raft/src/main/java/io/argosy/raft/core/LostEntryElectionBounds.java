@@ -8,9 +8,9 @@ import java.util.OptionalLong;
  * (docs/internals/raft-rules.md, section 9). The replica may have acknowledged the lost entries. It therefore grants
  * votes as if its log still had them, but campaigns only with the entries that it can still send.
  *
- * <p>This special handling ends when the log has grown back to its former end. By then no acknowledged entry is
- * missing: the log either has the same last entry again, or has an entry of a later leader, which follows all entries
- * committed in earlier terms.
+ * <p>This special handling ends when the log has grown back to its former end, because no committed entry is missing
+ * then. Either the log has the same last entry again, or it has an entry from a later leader, and such an entry follows
+ * all entries committed in earlier terms.
  */
 final class LostEntryElectionBounds {
 
@@ -27,12 +27,15 @@ final class LostEntryElectionBounds {
     private LogEnd reached;
 
     /**
-     * The time at which an append from the current leader first found that this log has corrupt entries whose terms are
-     * unknown. The leader may overwrite those entries after a delay that starts at this time.
+     * The time at which an append from the current leader first arrived while this log had corrupt entries whose terms
+     * are unknown. The leader may overwrite those entries only after a delay that starts at this time.
      */
     private OptionalLong unknownMetNanos = OptionalLong.empty();
 
-    /** The stream session and index of the last append that this replica rejected because of missing entries. */
+    /**
+     * The ID of the replication stream on which this replica last rejected an append that did not match its log. The
+     * field {@code rejectedIndex} holds the previous index of that append.
+     */
     private long rejectedSession;
 
     private long rejectedIndex;
@@ -67,8 +70,9 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Returns the last term and index that this replica claims in its own vote requests. The claim ends before the
-     * first lost uncommitted entry, because this replica could not send that entry to others.
+     * Returns the last log term and index that this replica claims when it requests votes. If an uncommitted entry is
+     * corrupt or missing locally, the claimed log ends just before it, because as the leader this replica could not
+     * send that entry to others.
      */
     LogEnd offeredEnd(long commitIndex) {
         long lost = shortfall.firstLostAfter(commitIndex);
@@ -82,12 +86,13 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Returns whether the first entry that a candidate with the given log end lacks is corrupt in this log, and may be
-     * a torn write that was never durable. The entries after it are useless without it.
+     * Returns whether the first local entry that a candidate lacks is corrupt here, and may be a torn write that was
+     * never durable. The candidate's log ends at the given term and index. Later local entries do not matter, because
+     * they are useless without that entry.
      *
-     * <p>If all voters report this, the entry can be discarded. A committed entry would have been fsynced on a
+     * <p>If all voters report this, the entry can be discarded: a committed entry would have been fsynced on a
      * majority, and all of those copies would have to be corrupt. Returns false while a snapshot is being installed,
-     * because repairs are not reported then.
+     * because log repairs are not reported to this class then.
      */
     boolean hasDoubtfulAfter(LogEnd end, long commitIndex) {
         long index = log.lastIndexWithTermAtMost(log.lastIndex(), end.term());
@@ -108,8 +113,8 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Returns whether a lost entry can have had this term. Terms never decrease along the log, so the known terms on
-     * either side are its bounds.
+     * Returns whether the corrupt or missing entry at this index could have had the given term. Terms never decrease
+     * along the log, so the entry's term lies between the nearest known terms before and after it.
      */
     boolean mayBeOfTerm(long index, long entryTerm) {
         long behind = shortfall.firstKnownAfter(index);
@@ -126,12 +131,12 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Describes how an append request relates to corrupt local entries whose terms are unknown.
+     * Describes how corrupt local entries whose terms are unknown affect the handling of an append request.
      *
      * @param first the index of the first such entry that is not committed, or 0 if there is none
-     * @param hidesPrevious whether the request's {@code prevIndex} cannot be matched, because that entry is lost or
-     *     follows a lost entry
-     * @param isReplaced whether the leader's entries overwrite the lost entries
+     * @param hidesPrevious whether the request's {@code prevIndex} cannot be matched, because the local entry there is
+     *     one of those corrupt entries or follows one
+     * @param isReplaced whether the leader's entries overwrite the corrupt entries
      */
     record LostTermGap(long first, boolean hidesPrevious, boolean isReplaced) {
 
@@ -177,9 +182,12 @@ final class LostEntryElectionBounds {
         return nowNanos - unknownMetNanos.getAsLong() >= spanNanos;
     }
 
-    // ------------------------------------------------------------------------------ the old end of the log
+    // ------------------------------------------------------------ where the log ended before entries were lost
 
-    /** Remembers the current end of the log. Must be called before lost entries are discarded. */
+    /**
+     * Remembers the log's current last term and index, so that later votes still take the entries up to there into
+     * account. Must be called before corrupt or missing entries are discarded.
+     */
     void rememberEnd() {
         reached = end();
     }
@@ -189,7 +197,10 @@ final class LostEntryElectionBounds {
         reached = acknowledged.max(reached);
     }
 
-    /** Records that an append on this stream was rejected because it does not match the local log. */
+    /**
+     * Records that this replica rejected an append because it does not match the local log. The session identifies the
+     * leader's replication stream on which the append arrived.
+     */
     void recordRejection(long session, long prevIndex) {
         rejectedSession = session;
         rejectedIndex = prevIndex;
@@ -197,10 +208,12 @@ final class LostEntryElectionBounds {
 
     /**
      * Determines the index up to which the leader must resend entries, after this replica has lost an unknown number of
-     * them. The first append on a new stream starts after the last entry that the leader counts as acknowledged. If
+     * acknowledged entries.
+     *
+     * <p>The first append on a new replication stream follows the last entry that the leader counts as acknowledged. If
      * this replica has that entry, it also has all earlier ones. Otherwise it rejects the append, and the leader resets
-     * its match index (R36). The next append that starts below the rejected index then supplies the leader's commit
-     * index as the target.
+     * its match index (R36). The leader then retries from an earlier index, and the commit index in that retry is the
+     * index up to which entries must be resent.
      */
     void noteResendTarget(AppendRequest m, long term) {
         if (reached.isUnknown() && reached.term() == term && resendTarget.isEmpty()) {
@@ -211,8 +224,9 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Ends the special voting rule for lost entries, by forgetting where the log ended before the loss. This happens
-     * once each lost entry is restored or can no longer be committed. Must be called when the durable index advances.
+     * Forgets where the log ended before entries were lost, so that this replica stops voting as if it still had them.
+     * This happens only once each lost entry is restored or can no longer be committed. Must be called whenever the
+     * durable index advances.
      */
     void clearIfRestored(long term, long commitIndex) {
         if (reached.equals(LogEnd.NONE)) {
@@ -231,9 +245,9 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Returns whether the leader has resent the entries that this replica acknowledged to it and then lost. The leader
-     * then no longer counts the lost copies toward a quorum. This log again has all entries that were committed at that
-     * time, followed by an entry of the leader's term.
+     * Returns whether the current leader has resent the entries that this replica acknowledged and then lost. If so,
+     * the leader no longer counts the lost copies toward a quorum. This log then durably holds all entries that were
+     * committed when the resend began, and an entry of the leader's term.
      */
     private boolean isResent(long term) {
         return reached.isUnknown()

@@ -10,9 +10,9 @@ import io.argosy.raft.core.PeerProgress.ReplicationState;
 import java.util.Optional;
 
 /**
- * Validates membership changes on the leader. {@link RaftCore} first checks the safety rules R49 and R50. The rules
- * here prevent an operator from making the group unavailable or losing data: for example, a majority of the new voters
- * must be responsive.
+ * Validates membership changes on the leader, so that an operator cannot make the group unavailable or lose data. For
+ * example, a majority of the new voters must be responsive. Raft's own safety rules for membership changes (R49, R50)
+ * are checked earlier, by {@link RaftCore}.
  */
 final class MembershipChangeValidator {
 
@@ -146,8 +146,9 @@ final class MembershipChangeValidator {
             if (peer.hasReportedRange()) {
                 return denyLastCopy(peer.id, id);
             }
-            // Wait only for a responsive replica to report which entries it has. An unresponsive replica may have lost
-            // its disk, and could never be replaced if it blocked every membership change.
+            // This voter has not yet reported which entries it has. Delay the removal for that report only if the voter
+            // is responsive. An unresponsive voter may have lost its disk, and could never be replaced if it blocked
+            // every membership change.
             if (replicator.isLive(peer, nowNanos)) {
                 return deny(
                         Reason.NOT_HEARD_YET,

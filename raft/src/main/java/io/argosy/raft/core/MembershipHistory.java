@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The memberships in the log. The latest one is in effect even if it is uncommitted (Raft dissertation, 4.1), and
- * truncating it restores the previous one (R50). Uncommitted memberships of several terms may follow each other.
+ * The membership entries in the Raft log, in log order. The latest membership is in effect even if it is uncommitted
+ * (Raft dissertation, 4.1), and truncating its entry restores the previous membership (R50). There can be several
+ * uncommitted memberships, from different terms.
  */
 final class MembershipHistory {
 
@@ -18,7 +19,7 @@ final class MembershipHistory {
         this.configs = new ArrayList<>(configs);
     }
 
-    /** Returns the membership in effect, or empty while this store belongs to no group. */
+    /** Returns the membership in effect, or empty while this replica belongs to no Raft group. */
     Optional<IndexedMembership> current() {
         return configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
     }
@@ -46,9 +47,9 @@ final class MembershipHistory {
     }
 
     /**
-     * Reloads the memberships up to the index from those on disk after a log repair. This is needed because a repaired
-     * entry may contain a membership that was unknown while the entry was corrupt. Returns whether the membership in
-     * effect has changed.
+     * Replaces the known memberships up to the given index with those read from the disk after a log repair. This is
+     * needed because a repaired entry may contain a membership that was unreadable while the entry was corrupt. Returns
+     * whether the membership in effect has changed.
      */
     boolean learn(List<IndexedMembership> onDisk, long upTo) {
         Optional<IndexedMembership> before = current();
@@ -82,7 +83,10 @@ final class MembershipHistory {
         configs.add(config);
     }
 
-    /** Discards the memberships that were superseded at or before the index, which can no longer be truncated. */
+    /**
+     * Discards the memberships that a newer one replaced at or before the given index. The log can no longer be
+     * truncated below that index, so they can never take effect again.
+     */
     void forgetBelow(long index) {
         while (configs.size() > 1 && configs.get(1).index() <= index) {
             configs.remove(0);

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Tracks the data that this replica lacks and must fetch: corrupt entries, needed entries before the start of its log,
- * and the state itself while it waits for a snapshot.
+ * Tracks the data that this replica lacks and must fetch from its peers. There are three kinds: corrupt log entries,
+ * entries before the start of its log that the state machine still needs, and a snapshot of the state machine.
  */
 final class MissingDataTracker {
 
@@ -17,19 +17,29 @@ final class MissingDataTracker {
     /** The lowest log index whose entry the state machine still needs to read. */
     private long neededFrom = Long.MAX_VALUE;
 
-    /** The time since which this replica has been campaigning without finding a leader. */
+    /**
+     * The time at which this replica first wanted to start an election since it last heard from a leader, or empty if
+     * it has not wanted to.
+     */
     private OptionalLong leaderless = OptionalLong.empty();
 
     private boolean installing;
-    /** The minimum index of the snapshot that the state needs, or empty if it needs none. */
+    /**
+     * The lowest log index that a snapshot must cover for the state machine to continue, or empty if the state machine
+     * needs no snapshot.
+     */
     private OptionalLong neededSnapshot = OptionalLong.empty();
-    /** Whether the snapshot is needed because a lost entry cannot be applied. */
+    /**
+     * Whether the reason why the state machine needs a snapshot is a corrupt or missing local entry that it cannot
+     * apply. Repairing that entry makes the snapshot unnecessary.
+     */
     private boolean stoppedByLoss;
 
     /**
-     * Replaces the lost ranges, and returns whether they changed.
+     * Replaces the recorded ranges of corrupt or missing log entries, and returns whether they changed.
      *
-     * @param durableIndex the last index on disk; corruption reported beyond it predates a truncation and is ignored
+     * @param durableIndex the last index on disk; corruption beyond it is ignored, because those entries have been
+     *     truncated since it was found
      */
     boolean corrupt(List<LostEntryRange> ranges, long durableIndex) {
         List<LostEntryRange> before = corrupt;
@@ -67,7 +77,7 @@ final class MissingDataTracker {
         return List.copyOf(left);
     }
 
-    /** Returns the index of the first lost entry after the index, or 0 if there is none. */
+    /** Returns the index of the first corrupt or missing entry after the given index, or 0 if there is none. */
     long firstLostAfter(long index) {
         for (LostEntryRange range : corrupt) {
             if (range.to() > index) {
@@ -104,7 +114,10 @@ final class MissingDataTracker {
         return false;
     }
 
-    /** Returns the first index after the given one whose term is known. */
+    /**
+     * Returns the first index after the given one whose term is known, skipping corrupt entries whose terms are
+     * unreadable.
+     */
     long firstKnownAfter(long index) {
         long next = index + 1;
         for (LostEntryRange range : corrupt) {
@@ -130,8 +143,9 @@ final class MissingDataTracker {
     }
 
     /**
-     * Returns the highest index that this replica may acknowledge. A corrupt entry still counts if it is already
-     * committed. Otherwise it does not, because this disk no longer has it (R32).
+     * Returns the highest index that this replica may acknowledge to the leader. The result stops before the first
+     * corrupt entry that is not committed yet, because this disk no longer has that entry (R32). Corrupt entries that
+     * are already committed do not limit the result.
      */
     long ackableIndex(long verified, long commitIndex) {
         long lost = firstLostAfter(commitIndex);
@@ -151,7 +165,7 @@ final class MissingDataTracker {
         return needsSnapshot() ? Long.MAX_VALUE - 1 : completeFrom;
     }
 
-    /** Returns whether entries below the index are still needed. */
+    /** Returns whether the state machine still needs to read any log entry below the given index. */
     boolean isNeededBelow(long index) {
         return index > neededFrom;
     }
@@ -161,8 +175,9 @@ final class MissingDataTracker {
     }
 
     /**
-     * Returns whether this replica should ask others to campaign instead, because it is still fetching older log
-     * entries. It defers to replicas with a complete log only for a limited time, and then campaigns normally (R10).
+     * Returns whether this replica should ask other replicas to start an election instead of starting one itself,
+     * because it is still fetching older log entries. It defers only for the given time span, and then campaigns
+     * normally (R10).
      */
     boolean letsOthersLead(long nowNanos, long spanNanos) {
         if (leaderless.isEmpty()) {
@@ -175,7 +190,10 @@ final class MissingDataTracker {
         leaderless = OptionalLong.empty();
     }
 
-    /** Records that the state needs a snapshot, because no replica has the entries up to the index any more. */
+    /**
+     * Records that the state machine can continue only from a snapshot, because no replica has the log entries up to
+     * the given index any more.
+     */
     void needSnapshot(long upToIndex) {
         stoppedByLoss = isLost(upToIndex) && (neededSnapshot.isEmpty() || stoppedByLoss);
         neededSnapshot = OptionalLong.of(Math.max(upToIndex, neededSnapshot.orElse(0)));

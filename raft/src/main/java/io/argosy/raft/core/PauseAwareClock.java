@@ -1,12 +1,15 @@
 package io.argosy.raft.core;
 
 /**
- * The core's monotonic clock, which excludes the periods in which this process was paused. A paused replica cannot
- * receive heartbeats, so it must not conclude that its leader is unresponsive (R48).
+ * The monotonic clock of the Raft algorithm, which excludes the periods in which this process was paused, for example
+ * by garbage collection. A paused replica cannot receive heartbeats, so it must not conclude that its leader is
+ * unresponsive (R48).
  */
 final class PauseAwareClock {
 
-    /** A gap between two inputs that exceeds this threshold counts as a pause of this process. */
+    /**
+     * The threshold above which a gap between two consecutive readings of this clock counts as a pause of this process.
+     */
     private final long pauseNanos;
     /** The amount by which this clock advances for a process pause, regardless of how long the pause lasted. */
     private final long tickNanos;
@@ -20,7 +23,10 @@ final class PauseAwareClock {
         this.lastSeenNanos = nowNanos;
     }
 
-    /** Returns the current time without pauses. The result never decreases. */
+    /**
+     * Converts a reading of the system's monotonic clock to a time that excludes all process pauses so far. The result
+     * never decreases.
+     */
     long advance(long nowNanos) {
         long passedNanos = nowNanos - lastSeenNanos;
         if (passedNanos > 0) {

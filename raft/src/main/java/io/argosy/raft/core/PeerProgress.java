@@ -2,32 +2,43 @@ package io.argosy.raft.core;
 
 import io.argosy.raft.ReplicaId;
 
-/** The leader's replication progress for one peer. Everything except the stream state is reset on each election. */
+/**
+ * The leader's replication progress for one peer. The progress is reset each time this replica becomes the leader,
+ * except for the state of the network stream to the peer.
+ */
 final class PeerProgress {
 
     enum ReplicationState {
         /** The match index is unknown. The leader sends one request at a time until one is accepted. */
         PROBE,
-        /** The leader pipelines requests, up to the in-flight limit. */
+        /**
+         * The peer's log matches the leader's. The leader sends append requests without waiting for responses, up to a
+         * limit on the requests and bytes in flight.
+         */
         REPLICATE,
-        /** The peer needs trimmed entries. The leader offers it a snapshot and sends it no entries. */
+        /**
+         * The peer needs entries that the leader has already trimmed from its log. The leader offers the peer a
+         * snapshot and sends it no entries.
+         */
         SNAPSHOT
     }
 
     final ReplicaId id;
     final InflightAppends inflight = new InflightAppends();
 
-    // The peer's attributes from the membership.
+    // Whether the peer is a voter, and its priority for becoming the leader. Both are copied from the membership.
     boolean voter;
     int priority;
     /**
-     * Whether the peer was removed. The leader keeps replicating to it for a while, so that it learns of its removal.
+     * Whether the peer was removed from the membership. The leader keeps replicating to it for a while, so that it
+     * learns of its removal.
      */
     boolean leaving;
 
     long leavesNanos = Long.MAX_VALUE;
 
-    // State of the append stream. Responses with a different session belong to an earlier stream (R27).
+    // The number that identifies the current network stream for appends to this peer. A response that carries a
+    // different number belongs to an earlier stream and is stale (R27).
     long session;
     boolean streamOpen;
 
@@ -41,16 +52,28 @@ final class PeerProgress {
      * that the peer has lost entries that it had acknowledged (R36).
      */
     boolean matchConfirmed;
-    /** Whether a probe is in flight, in state PROBE. */
+    /**
+     * Whether an append request is in flight in state PROBE, in which the leader sends one request at a time to find
+     * where the peer's log matches its own.
+     */
     boolean probeSent;
-    /** Whether to send an empty append next, which only checks whether the earlier requests arrived. */
+    /**
+     * Whether the leader should next send this peer an append without entries, to find out whether its earlier
+     * unanswered appends arrived.
+     */
     boolean emptyAppendDue;
-    /** Whether a snapshot offer must be sent, in state SNAPSHOT. */
+    /** Whether the leader should next offer this peer a snapshot, because the peer needs entries that were trimmed. */
     boolean offerDue;
 
-    /** The first index of the disk read in progress for this peer, or 0 if there is none. */
+    /**
+     * The first index of the entries that the leader is reading from its disk to send to this peer, or 0 if no such
+     * read is in progress.
+     */
     long readFrom;
-    /** Whether a disk read failed. No entries are sent until the retry time or until a new stream opens (R22). */
+    /**
+     * Whether the leader failed to read entries for this peer from its disk. The peer is then sent no entries until
+     * {@code readRetryNanos}, or until a new stream to it opens (R22).
+     */
     boolean readFailed;
 
     long readRetryNanos;
@@ -59,7 +82,10 @@ final class PeerProgress {
     long lastSeenNanos;
     /** Whether the peer has responded to this leader. */
     boolean answered;
-    /** The time of the last append response, or the time at which the first in-flight append was sent. */
+    /**
+     * The time from which the leader measures whether appends to this peer have gone unanswered. It is set by each
+     * append response, and by sending an append while none is in flight.
+     */
     long progressNanos;
 
     long confirmedRound;
@@ -100,7 +126,10 @@ final class PeerProgress {
         probe(next, nowNanos);
     }
 
-    /** Discards the in-flight requests and starts probing at the index. */
+    /**
+     * Forgets the in-flight append requests and enters state PROBE, in which the leader searches from the given index
+     * for the point where the peer's log matches its own.
+     */
     void probe(long next, long nowNanos) {
         state = ReplicationState.PROBE;
         nextIndex = Math.max(next, matchIndex + 1);

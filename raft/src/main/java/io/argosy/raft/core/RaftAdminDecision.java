@@ -5,13 +5,13 @@ import io.argosy.raft.RaftAdminRejection;
 import io.argosy.raft.ReplicaId;
 import java.util.Optional;
 
-/** The core's immediate response to a membership change or leadership transfer request. */
+/** The immediate response of {@code RaftCore} to a request for a membership change or leadership transfer. */
 public sealed interface RaftAdminDecision {
 
     /** The new membership is appended and in effect. The change is complete once the entry is committed. */
     record Appended(long index, long term) implements RaftAdminDecision {}
 
-    /** The change passed validation, but was not started. */
+    /** The result of a dry run: the membership change passed validation, but was not started. */
     record Allowed(Membership next) implements RaftAdminDecision {}
 
     /** A leadership transfer has started. {@link RaftCore#transferTarget} becomes empty when it ends. */

@@ -37,18 +37,20 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * The Raft algorithm as a deterministic state machine without I/O. Inputs change only memory, and {@link #takeEffects}
- * returns the resulting work. The driver feeds all pending inputs and then takes the effects once, so that one event
- * loop iteration produces one disk append and at most one append request per peer and batch.
+ * The Raft algorithm as a deterministic state machine without I/O. Input methods change only memory, and
+ * {@link #takeEffects} returns the resulting work: disk writes, messages and entries to apply. The event loop feeds all
+ * pending inputs and then takes that work once, so that one iteration produces one disk append and at most one append
+ * request per peer and batch of entries.
  *
- * <p>The same state and inputs always produce the same effects. Not thread-safe.
+ * <p>The same state and inputs always produce the same work. Not thread-safe.
  *
- * <p>The core is inactive if the store has no membership, or if its replica ID belongs to another store. It then
- * ignores inputs, and in particular never votes, campaigns or acknowledges (D1, R36).
+ * <p>This replica is inactive if its data directory belongs to no Raft group, or if the membership lists its replica ID
+ * with another data directory. It then ignores inputs, and in particular never votes, campaigns or acknowledges (D1,
+ * R36).
  */
 public final class RaftCore {
 
-    // This replica's identity and settings.
+    // This replica's identity and settings, followed by the components that implement parts of the algorithm.
     private final RaftCoreConfig config;
     private final RandomGenerator random;
     private final PauseAwareClock clock;
@@ -67,7 +69,7 @@ public final class RaftCore {
     private final MembershipChangeValidator changeRules;
     private final TransferTargetSelector successors;
 
-    // This replica's status in the group, derived from the membership in effect.
+    // The memberships in the log. The fields that follow describe this replica's place in the latest membership.
     private final MembershipHistory configs;
     private VoteTally ballot = new VoteTally(Set.of());
     /**
@@ -90,7 +92,10 @@ public final class RaftCore {
     private Optional<ReplicaId> leader = Optional.empty();
     private long commitIndex;
     private long lastApplied;
-    /** The index up to which appends received since startup have shown that this log matches the current leader's. */
+    /**
+     * The highest index up to which this log is known to match the current leader's, based on the appends received
+     * since startup.
+     */
     private long verifiedIndex;
 
     private boolean electable;
@@ -98,11 +103,11 @@ public final class RaftCore {
     // Election state.
     private long electionDeadlineNanos;
     private long leaderHeardNanos;
-    /** The term of the leader whose message arrived at {@code leaderHeardNanos}. */
+    /** The term of the last message received from a leader, which arrived at {@code leaderHeardNanos}. */
     private long leaderHeardTerm;
     /**
      * Whether the last leader is known to have died or resigned, and no new leader is known yet. For a limited time,
-     * this replica then says so in its vote requests and retries them quickly.
+     * this replica then reports the leader's loss in its vote requests, and retries elections with short timeouts.
      */
     private boolean leaderLost;
 
@@ -117,9 +122,15 @@ public final class RaftCore {
     private long heartbeatDueNanos;
     private boolean heartbeatDue;
     private Optional<LeadershipTransfer> transfer = Optional.empty();
-    /** The time of the next check for a better leader. */
+    /**
+     * The time at which this leader next checks whether to transfer leadership to a more suitable replica, such as one
+     * with a higher priority.
+     */
     private long betterLeaderDueNanos;
-    /** Whether this leader's own removal is committed, so that it steps down at the end of this iteration (R52). */
+    /**
+     * Whether this leader's removal from the membership is committed. If so, it steps down at the end of the current
+     * event loop iteration (R52).
+     */
     private boolean departing;
 
     private Optional<ReplicaId> fetchSnapshot = Optional.empty();
@@ -187,7 +198,8 @@ public final class RaftCore {
     // ---------------------------------------------------------------------------------------------------- inputs
 
     /**
-     * Advances the timers. A tick that is late by more than half the minimum election timeout counts as one tick (R48).
+     * Advances the election and heartbeat timers. A tick that is late by more than half the minimum election timeout
+     * indicates that this process was paused, and advances the timers by only one tick (R48).
      */
     public void tick(long nowNanos) {
         readClock(nowNanos);
@@ -203,7 +215,10 @@ public final class RaftCore {
         }
     }
 
-    /** Returns how long after the last input the driver may skip calling {@link #tick}; 0 if it needs every tick. */
+    /**
+     * Returns how long after the last input no timer can expire, so that the event loop need not call {@link #tick}.
+     * Returns 0 if every tick is needed.
+     */
     public long idleNanos() {
         if (!participates) {
             return Long.MAX_VALUE;
@@ -254,7 +269,7 @@ public final class RaftCore {
         }
     }
 
-    /** The core's immediate response to a proposal. */
+    /** The immediate response to a proposal: the entry was appended to the leader's log, or was rejected. */
     public sealed interface ProposalDecision {
         record Accepted(long index, long term) implements ProposalDecision {}
 
@@ -266,7 +281,7 @@ public final class RaftCore {
     /**
      * Appends an entry to the leader's log.
      *
-     * @param type must be {@link EntryType#COMMAND}; only the core creates entries of other types
+     * @param type must be {@link EntryType#COMMAND}; entries of other types are created only by this class
      */
     public ProposalDecision propose(EntryType type, ByteBuffer payload, int payloadCrc) {
         if (type != EntryType.COMMAND) {
@@ -292,8 +307,9 @@ public final class RaftCore {
     }
 
     /**
-     * Requests a read index. The result is returned as an {@link RaftOutput.ReadReady} or in
-     * {@link RaftOutput#readsFailed()}. The read fails immediately if this replica is not the leader.
+     * Starts a linearizable read, by requesting the index that must be applied before the read is served (ReadIndex).
+     * The result is returned later as a {@link RaftOutput.ReadReady} or in {@link RaftOutput#readsFailed()}. The read
+     * fails immediately if this replica is not the leader.
      *
      * @param context an identifier that is unique for each call
      */
@@ -334,7 +350,10 @@ public final class RaftCore {
         divergence.applied(endIndex, hash);
     }
 
-    /** Reports that a new append stream to the peer is open. Requests sent in older sessions may be lost. */
+    /**
+     * Reports that a new network stream for append requests to the peer is open. The session number identifies the new
+     * stream. Requests that were sent on earlier streams may have been lost.
+     */
     public void peerReset(ReplicaId peer, long session) {
         openSessions.put(peer, session);
         int position = replicator.find(peer);
@@ -364,8 +383,9 @@ public final class RaftCore {
     }
 
     /**
-     * Supplies the result of an {@link RaftOutput.LogRead}. An empty list means that the read failed, which suspends
-     * replication to the peer (R22).
+     * Supplies the entries that were read from the disk for a lagging peer, as requested by a
+     * {@link RaftOutput.LogRead}. An empty list means that the read failed, which suspends replication to the peer
+     * (R22).
      */
     public void logRead(ReplicaId peer, long session, List<LogEntry> entries) {
         int position = replicator.find(peer);
@@ -385,7 +405,8 @@ public final class RaftCore {
         disk.pending(oldestPendingNanos, this.nowNanos);
         boolean slow = oldestPendingNanos > config.electionMinNanos();
         boolean stalled = oldestPendingNanos > 2 * config.electionMinNanos();
-        // If all disks are equally slow, for example a shared disk, a leader change would only add an outage.
+        // Step down for a slow disk only if another voter's disk is healthy, or if this disk has stalled. If all disks
+        // are equally slow, for example a shared disk, a leader change would only add an outage.
         if (stalled || (slow && replicator.hasHealthySuccessor(this.nowNanos, config.electionMinNanos()))) {
             resign();
         }
@@ -393,8 +414,10 @@ public final class RaftCore {
 
     /**
      * Reports whether the disk is full (R35). A replica with a full disk rejects all proposals, so leadership moves to
-     * another replica if possible. The same flag is set for a replica that an operator has drained of leadership or
-     * that has a wrong clock, because older peers understand no other reason to avoid a leader (R62).
+     * another replica if possible.
+     *
+     * <p>The caller also passes true if this replica's clock is wrong, or if an operator wants it not to be the leader.
+     * A full disk is the only reason to avoid a leader that peers of older versions understand (R62).
      */
     public void diskFull(boolean full) {
         disk.full(full, nowNanos);
@@ -410,9 +433,8 @@ public final class RaftCore {
 
     /**
      * Reports the log entries that are currently corrupt or missing on this disk. While there are any, a leader steps
-     * down as with {@link #electable}, and such entries are acknowledged only if they are known to be committed. If
-     * none of them is known to be committed, the replica may still campaign, using only the part of the log before
-     * them.
+     * down, and a follower acknowledges those entries only if they are known to be committed. The replica may still
+     * campaign if none of those entries is known to be committed, but then claims only the part of the log before them.
      *
      * @param ranges the corrupt or missing ranges, in ascending order
      */
@@ -440,11 +462,11 @@ public final class RaftCore {
     }
 
     /**
-     * Requests a snapshot from the leader, because the state is lost or needs an entry that is corrupt locally and
-     * trimmed elsewhere. Until it arrives, this replica votes and acknowledges based on its log, but cannot be the
-     * leader.
+     * Requests a snapshot from the leader, because the state machine's data is lost, or because it must apply an entry
+     * that is corrupt locally and trimmed on the peers. Until the snapshot arrives, this replica votes and acknowledges
+     * based on its log, but cannot be the leader.
      *
-     * @param upToIndex the minimum index of the snapshot
+     * @param upToIndex the lowest log index that the snapshot must cover
      */
     public void needSnapshot(long upToIndex) {
         missing.needSnapshot(upToIndex);
@@ -456,11 +478,15 @@ public final class RaftCore {
         /** Discard the snapshot: it is not useful, or this replica is a leader or candidate (R26). */
         NO,
         /**
-         * Retry later. The snapshot would discard entries that may have been acknowledged, so the current end of the
-         * log must first be persisted with the term and vote.
+         * Retry the installation later. The snapshot would discard entries that this replica may have acknowledged. The
+         * log's current last term and index must be persisted first, so that later votes still take those entries into
+         * account.
          */
         NOT_YET,
-        /** Replace the state, and restart the log after the snapshot. */
+        /**
+         * Replace the state machine's state with the snapshot, and empty the log so that it continues after the
+         * snapshot's last index.
+         */
         STATE_AND_LOG,
         /**
          * Replace only the state machine's state. The log is kept, because it contains the snapshot's last entry and
@@ -470,8 +496,9 @@ public final class RaftCore {
     }
 
     /**
-     * Decides how to install a complete and verified snapshot. Once the installation has started, this replica accepts
-     * no entries until {@link #installed}, but continues to vote based on its log.
+     * Decides whether and how to install a snapshot that has been downloaded and verified. Once the installation has
+     * started, this replica accepts no entries until {@link #installed} is called, but continues to vote based on its
+     * log.
      */
     public SnapshotAction beginInstall(long index, long snapshotTerm) {
         boolean hasEntry = index <= commitIndex
@@ -503,7 +530,7 @@ public final class RaftCore {
         return hasEntry ? SnapshotAction.STATE_ONLY : SnapshotAction.STATE_AND_LOG;
     }
 
-    /** Reports that the snapshot has durably replaced the state, and the log is unchanged. */
+    /** Reports that a snapshot has durably replaced the state machine's state, while the log was kept unchanged. */
     public void installedState(long index) {
         if (!missing.installing() || index > log.lastIndex()) {
             throw new InvariantViolation(
@@ -516,7 +543,10 @@ public final class RaftCore {
         configs.forgetBelow(index);
     }
 
-    /** Reports that the snapshot has durably replaced the state, and the log now starts after it. */
+    /**
+     * Reports that a snapshot has durably replaced the state machine's state, and that the log was emptied and now
+     * starts after the snapshot's index.
+     */
     public void installed(long index, long snapshotTerm, Optional<IndexedMembership> config) {
         if (!missing.installing() || index <= commitIndex) {
             throw new InvariantViolation("installed a snapshot of index " + index + " at commit index " + commitIndex);
@@ -539,15 +569,19 @@ public final class RaftCore {
         return missing.installing();
     }
 
-    /** Reports that older entries were backfilled, so the log now starts at a lower index. */
+    /**
+     * Reports that entries before the start of the local log were fetched from a peer, so the log now starts at a lower
+     * index.
+     */
     public void prepended(long firstIndex, List<TermStart> older) {
         log.prepend(firstIndex, older);
     }
 
     /**
-     * Reports that corrupt entries may have been repaired from a peer. While committed entries were unreadable, their
-     * terms were guessed and any memberships in them were unknown; this call corrects both. Must be called before
-     * {@link #corrupt}, which may make this replica electable.
+     * Reports that corrupt entries may have been repaired from a peer, and supplies the terms and memberships now on
+     * disk. Both may need correcting: while an entry was unreadable, its term was guessed and any membership in it was
+     * unknown. Must be called before the repair is reported to {@link #corrupt}, which may allow this replica to become
+     * the leader.
      */
     public void repaired(List<TermStart> terms, List<IndexedMembership> memberships) {
         if (missing.installing()) {
@@ -579,8 +613,8 @@ public final class RaftCore {
     }
 
     /**
-     * Reports that the store has joined a group, and that entry 1, the initial membership, is durable. A replica that
-     * is not an initial member waits for the entry that adds it.
+     * Reports that this replica has joined a Raft group, and has durably stored the group's initial membership as log
+     * entry 1. A replica that is not in the initial membership then waits for the entry that adds it.
      */
     public void adopted(Membership membership, long nowNanos) {
         readClock(nowNanos);
@@ -624,8 +658,9 @@ public final class RaftCore {
     }
 
     /**
-     * Validates a change like {@link #changeMembership}, but changes nothing and returns {@link RaftAdminDecision.Allowed} on
-     * success. When validating its own removal, the leader does not count itself toward the quorum.
+     * Validates a membership change like {@link #changeMembership}, but changes nothing and returns
+     * {@link RaftAdminDecision.Allowed} on success. When validating its own removal, the leader does not count itself
+     * toward the quorum.
      */
     public RaftAdminDecision validate(MembershipChange change, long nowNanos) {
         readClock(nowNanos);
@@ -715,7 +750,10 @@ public final class RaftCore {
                 || (role == RaftRole.LEADER && (heartbeatDue || replicator.sendDue() || canBeginReads()));
     }
 
-    /** Returns the work that has accumulated since the last call. */
+    /**
+     * Returns the work that the inputs since the last call have produced for the event loop, such as disk writes,
+     * messages to send and entries to apply.
+     */
     public RaftOutput takeEffects() {
         if (role == RaftRole.LEADER) {
             if (canBeginReads()) {
@@ -757,8 +795,9 @@ public final class RaftCore {
     }
 
     /**
-     * Checks the index and term invariants at the end of each iteration, also in production. The check is cheap, and no
-     * message is sent if it fails.
+     * Checks the invariants between the applied, commit, durable and last indexes, and between the terms. This cheap
+     * check runs at the end of each event loop iteration, also in production, so that no message is sent from an
+     * inconsistent state.
      */
     private void requireOrder() {
         boolean ordered = lastApplied <= handedApplyIndex
@@ -773,7 +812,7 @@ public final class RaftCore {
         }
     }
 
-    /** Returns a description of the core's state for diagnostics. */
+    /** Returns this replica's role, term, indexes and other Raft state as text, for diagnostics. */
     public String describe() {
         return "role=" + role + " term=" + term + " votedFor=" + votedFor + " leader=" + leader + " handedHardState="
                 + handedHardState + " durableHardState=" + durability.durableHardState() + " log=" + log.firstIndex()
@@ -897,12 +936,17 @@ public final class RaftCore {
         return replicator.status(catchUp, nowNanos);
     }
 
-    /** Returns the membership in effect, whether committed or not; empty while the store belongs to no group. */
+    /**
+     * Returns the membership in effect, whether committed or not, or empty while this replica belongs to no Raft group.
+     */
     public Optional<IndexedMembership> membership() {
         return configs.current();
     }
 
-    /** Returns the membership in effect at an index that is at least the last applied index (R25). */
+    /**
+     * Returns the membership that was in effect at the given index, which must not be below the last applied index
+     * (R25).
+     */
     public Optional<IndexedMembership> membershipAt(long index) {
         return configs.at(index);
     }
@@ -934,7 +978,10 @@ public final class RaftCore {
         requestVotes(new VoteRequest(term + 1, end.index(), end.term(), true, false, retriesFast(), backfilling));
     }
 
-    /** Sends the request to all voters. A real vote request waits until the term and the own vote are durable (R1). */
+    /**
+     * Sends the vote request to all other voters. A pre-vote request is sent immediately. A real vote request is sent
+     * only once the new term and this replica's vote for itself are durable (R1).
+     */
     private void requestVotes(VoteRequest request) {
         voteRequest = Optional.of(request);
         voteRetryNanos = nowNanos + config.heartbeatNanos();
@@ -989,17 +1036,17 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether the local entry at {@code prev} has a different term than the leader's entry. The entry just
-     * before the log's first index is committed, so it always matches, even if corruption has made its term unknown
-     * (R21).
+     * Returns whether the local entry at {@code prev} has a different term than the leader's entry at that index.
+     * Committed entries never conflict. That includes the entry just before the log's first index, even if corruption
+     * has made its term unknown (R21).
      */
     private boolean conflicts(long prev, long prevTerm) {
         return prev > commitIndex && log.termAt(prev) != prevTerm && !log.isUnknownFront(prev);
     }
 
     /**
-     * Starts counting votes for a new campaign. A membership that follows a corrupt uncommitted entry is ignored,
-     * because this replica would discard that part of the log if it won.
+     * Starts counting votes for a new campaign. If the log has a corrupt uncommitted entry, the voters are taken from
+     * the last membership before that entry, because this replica would discard the log from that entry on if it won.
      */
     private void openBallot() {
         Optional<IndexedMembership> inForce =
@@ -1012,8 +1059,8 @@ public final class RaftCore {
     }
 
     /**
-     * Casts this replica's vote for itself, unless it has lost entries that it may have acknowledged. It would refuse
-     * any other candidate that lacks those entries too.
+     * Casts this replica's vote for itself, unless its log has lost entries that it may have acknowledged. This applies
+     * the rule for other candidates to itself: a candidate that lacks those entries gets no vote.
      */
     private void vote() {
         if (held.hasLostNothing(commitIndex)) {
@@ -1024,9 +1071,9 @@ public final class RaftCore {
     }
 
     /**
-     * Asks voters to give up corrupt entries that this candidate lacks, and to grant their votes. These are the voters
-     * that responded with LOST_MORE. Called once every voter has responded, and none has a usable entry that this log
-     * lacks.
+     * Asks the voters that rejected this candidate only because of corrupt entries (LOST_MORE) to disregard those
+     * entries and grant their votes. Such a voter has a longer log than the candidate, but cannot read the additional
+     * entries. Called once every voter has responded, and none has a usable entry that this log lacks.
      */
     private void askToGiveUp() {
         LogEnd end = held.offeredEnd(commitIndex);
@@ -1066,11 +1113,12 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether this replica was a voter before a membership change that is not committed yet. Learners and
-     * removed replicas never campaign (R53), but a replica may have to until its removal is committed. For example,
-     * suppose that in the group {1, 2} only replica 1 has the entry that removes 1. Replica 1 cannot vote for 2, whose
-     * log is shorter. It must therefore win the election without its own vote, commit its removal and leave (Raft
-     * dissertation, 4.2.2).
+     * Returns whether this replica was a voter before a membership change that is not committed yet. Such a replica may
+     * still campaign, although learners and removed replicas otherwise never do (R53).
+     *
+     * <p>For example, suppose that in the group {1, 2} only replica 1 has the entry that removes replica 1. It cannot
+     * vote for replica 2, whose log is shorter. Replica 1 must therefore win the election without its own vote, commit
+     * its removal and leave (Raft dissertation, 4.2.2).
      *
      * <p>This also works after a restart that lost the commit index, because the previous membership was committed
      * before the change was appended (R50).
@@ -1092,7 +1140,8 @@ public final class RaftCore {
         } else if (wasRemoved(from)) {
             reject(from, m, VoteRejection.UNKNOWN_MEMBER);
         } else if (!m.transfer() && leaderIsAlive(m)) {
-            // The term is not adopted, so a partitioned replica cannot depose a leader that others can reach (R12).
+            // Reject without adopting the candidate's term, so that a partitioned replica cannot depose a leader that
+            // the others can still reach (R12).
             reject(from, m, VoteRejection.LEADER_ALIVE);
         } else if (m.preVote()) {
             if (candidateLogIsBehind(m)) {
@@ -1142,8 +1191,8 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether the candidate's removal is committed. An uncommitted removal may be reverted, so the vote may
-     * still be needed.
+     * Returns whether the candidate was removed from the membership by a committed entry. An uncommitted removal does
+     * not count, because it may be reverted, and the candidate may then need this replica's vote.
      */
     private boolean wasRemoved(ReplicaId candidate) {
         Optional<IndexedMembership> current = configs.current();
@@ -1166,9 +1215,9 @@ public final class RaftCore {
     }
 
     /**
-     * Implements leader stickiness: a replica that has recently heard from a leader rejects vote requests (Raft
-     * dissertation, 4.2.3). If the candidate saw the leader's process die, half the timeout is enough, because this
-     * replica's connection may not have reported the failure yet.
+     * Returns whether a vote request must be rejected because this replica is the leader or has heard from one within
+     * the minimum election timeout (Raft dissertation, 4.2.3). If the candidate saw the leader's process die, that
+     * period is halved, because this replica's connection may not have reported the failure yet.
      */
     private boolean leaderIsAlive(VoteRequest m) {
         if (role == RaftRole.LEADER) {
@@ -1247,9 +1296,9 @@ public final class RaftCore {
     // ------------------------------------------------------------------- fast election after a known leader failure
 
     /**
-     * Starts an election without waiting for the timeout, because the leader is known to be gone. The remaining voters
-     * campaign one after another, ordered by priority and ID, to avoid split votes. This is safe, because leader
-     * stickiness only helps liveness.
+     * Starts an election without waiting for the timeout, because the leader is known to have died or resigned. The
+     * remaining voters campaign one after another, ordered by priority and ID, to avoid split votes. Skipping the wait
+     * is safe, because the wait only prevents needless leader changes.
      */
     private void forgetLeader(ReplicaId lost) {
         leader = Optional.empty();
@@ -1273,8 +1322,9 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether the candidate should retry quickly. A voter that has not noticed the leader's failure yet rejects
-     * the request now, but will grant it shortly.
+     * Returns whether this replica should retry elections with short timeouts, which it does just after the leader is
+     * known to have died or resigned. A voter that has not noticed the failure yet rejects a vote request now, but will
+     * grant it shortly.
      */
     private boolean retriesFast() {
         return leaderLost && fastRetryEndNanos - nowNanos > 0;
@@ -1292,9 +1342,9 @@ public final class RaftCore {
 
     /**
      * Delays this replica's own campaign after it granted a pre-vote, to avoid a split vote. If two candidates ask each
-     * other simultaneously, the one that ranks later by priority and ID withdraws. This applies only just after the
-     * leader is known to have died or resigned. At other times, a candidate that cannot win could block one that can
-     * (R10).
+     * other simultaneously, the one with the lower priority, or else the higher ID, withdraws. This applies only just
+     * after the leader is known to have died or resigned. At other times, a candidate that cannot win could block one
+     * that can (R10).
      */
     private void waitForFastCandidate(ReplicaId candidate, VoteRequest m) {
         if (!retriesFast()) {
@@ -1358,7 +1408,10 @@ public final class RaftCore {
         commitVerified(m.commitIndex());
     }
 
-    /** Sends a deposed leader the newer term, so that it steps down (R9). Session 0 matches no open stream. */
+    /**
+     * Rejects an append from a deposed leader with the newer term, so that it steps down (R9). The response carries 0
+     * as the ID of the replication stream, which matches no open stream.
+     */
     private void rejectOldLeader(ReplicaId from, AppendRequest m) {
         whenTermIsDurable(
                 from, new AppendResponse(term, 0, true, m.prevIndex(), 0, 0, lastApplied, disk.isSlowOrFull()));
@@ -1384,8 +1437,8 @@ public final class RaftCore {
 
     /** Acknowledges the matching part of the log to the leader, once that part is durable. */
     private void acknowledge(ReplicaId from, AppendRequest m, long verified) {
-        // Also acknowledge all committed entries, which always match the leader's log. This saves the leader from
-        // probing entry by entry after a snapshot.
+        // Also acknowledge all committed entries, which always match the leader's log. After this replica has installed
+        // a snapshot, this saves the leader from searching for the matching index entry by entry.
         long same = Math.max(verified, Math.min(commitIndex, durability.durableIndex()));
         long claimed = missing.ackableIndex(same, commitIndex);
         AppendResponse response =
@@ -1398,10 +1451,10 @@ public final class RaftCore {
     }
 
     /**
-     * Records that this replica has lost an entry that it acknowledged, because its directory was restored from an
+     * Records that this replica has lost an entry that it acknowledged, because its data directory was restored from an
      * older backup (R36). Until its log reaches that entry again, it votes as if it had the entry. In the current term
-     * it votes only for the current leader, because the backup may lack a vote for that leader. Rejecting the append
-     * then makes the leader reset its match index for this replica.
+     * it votes only for the current leader, because it may have voted for that leader after the backup was taken. The
+     * caller then rejects the append, which makes the leader reset its match index for this replica.
      */
     private void rememberLoss(ReplicaId from, LogEnd acknowledged) {
         held.rememberLoss(acknowledged);
@@ -1409,10 +1462,10 @@ public final class RaftCore {
     }
 
     /**
-     * Appends the request's entries that this log lacks. This is the only method in which a follower truncates its log:
-     * at a term conflict (R16), or at corrupt entries whose terms are unknown. This replica may have acknowledged those
-     * corrupt entries. It therefore persists the old end of the log with the truncation, and votes as if it had the
-     * entries until they are replaced.
+     * Appends the entries of an append request that this log lacks. This is the only method in which a follower
+     * truncates its log: at a term conflict (R16), or at corrupt entries whose terms are unknown. This replica may have
+     * acknowledged those corrupt entries. It therefore persists where its log ended before the truncation, and votes as
+     * if it still had the entries until they are replaced.
      */
     private void appendMissing(ReplicaId from, AppendRequest m, boolean replacesUnknown) {
         long prev = m.prevIndex();
@@ -1557,8 +1610,9 @@ public final class RaftCore {
         commitIndex = index;
         evictOldEntries();
         if (configCommitted && role == RaftRole.LEADER) {
-            // Keep replicating for a while, so that a removed replica learns that its removal is committed. If the
-            // leader removed itself, the heartbeat informs the others.
+            // A membership change has just committed. Keep replicating to any removed replica for a while, so that it
+            // learns that its removal is committed. Also send a heartbeat now, so that the others learn of the commit
+            // even if this leader removed itself and steps down.
             replicator.leaveAt(nowNanos + config.electionMaxNanos());
             heartbeatDue = true;
             departing = !voter;
@@ -1569,7 +1623,8 @@ public final class RaftCore {
 
     private void tickLeader() {
         if (!replicator.heardFromMajority(nowNanos, timeouts.stretched(config.electionMaxNanos(), nowNanos))) {
-            // CheckQuorum: the others may have elected another leader, and proposals here cannot commit.
+            // Step down, because no majority has responded for an election timeout (CheckQuorum). The others may have
+            // elected another leader, and proposals to this one cannot commit.
             stepDown();
             return;
         }
@@ -1615,7 +1670,10 @@ public final class RaftCore {
         sendTimeoutNow();
     }
 
-    /** Sends TimeoutNow to the transfer target once the target has the whole log. */
+    /**
+     * Sends TimeoutNow to the target of the leadership transfer, which makes it start an election immediately. Does
+     * nothing until the target has the whole log.
+     */
     private void sendTimeoutNow() {
         if (role != RaftRole.LEADER || transfer.isEmpty()) {
             return;
@@ -1626,7 +1684,10 @@ public final class RaftCore {
         }
     }
 
-    /** Steps down after this leader's removal, and tells the best successor to campaign immediately (R52). */
+    /**
+     * Steps down after this leader's removal from the membership has committed, and tells the most suitable remaining
+     * voter to start an election immediately (R52).
+     */
     private void depart() {
         successors.best(commitIndex, nowNanos).ifPresent(peer -> outbox.now(peer.id, new TimeoutNow(term)));
         stepDown();
@@ -1722,7 +1783,10 @@ public final class RaftCore {
         log.evict(Math.min(commitIndex, durability.durableIndex()), config.tailBytesMax());
     }
 
-    /** Evicts the entries up to the index from memory because of their age. Later reads go to the disk. */
+    /**
+     * Evicts the entries up to the given index from memory, provided that they are committed and durable. Called for
+     * entries that have been cached long enough. Later reads of them go to the disk.
+     */
     public void evictUpTo(long index) {
         log.evict(Math.min(index, Math.min(commitIndex, durability.durableIndex())), 0);
     }

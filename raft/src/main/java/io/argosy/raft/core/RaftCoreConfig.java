@@ -6,14 +6,16 @@ import java.util.UUID;
 /**
  * Settings of a {@link RaftCore}.
  *
- * @param storeUuid the UUID of this replica's store; a voter is identified by (ID, store UUID) (R36)
+ * @param storeUuid the UUID of this replica's data directory, which together with the replica ID identifies a voter
+ *     (R36)
  * @param heartbeatNanos the leader's heartbeat interval
- * @param electionMinNanos the minimum election timeout, which is also the leader stickiness period
+ * @param electionMinNanos the minimum election timeout. A follower also refuses to vote for this long after hearing
+ *     from its leader
  * @param electionMaxNanos the maximum election timeout, exclusive
  * @param batchBytesMax the maximum size of an append request
  * @param windowBytes the maximum bytes in flight to one peer
- * @param uncommittedBytesMax the maximum size of the uncommitted entries
- * @param tailBytesMax the maximum size of the newest committed entries that are kept in memory for followers
+ * @param uncommittedBytesMax the maximum total size of the uncommitted entries
+ * @param tailBytesMax the maximum total size of the newest committed entries that are kept in memory for followers
  */
 public record RaftCoreConfig(
         ReplicaId self,

@@ -8,14 +8,13 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The core's in-memory view of the log: the first and last index, the term of every index, and the newest entries. It
- * stores the first index of each term, so the term of any index is known without I/O.
- *
+ * The in-memory view of the Raft log: the first and last index, the term of every index, and the newest entries. It
+ * stores the first index of each term, so the term of any index is known without I/O. Entries are kept as follows:
  * <pre>
- * firstIndex - 1        term known, entry trimmed
- * firstIndex  ..        on disk only
- * tailFirst   ..        on disk and in memory
- * handed + 1  .. last   in memory, not yet passed to the log writer
+ * firstIndex - 1             term known, entry trimmed
+ * firstIndex ..              on disk only
+ * tailFirst ..               on disk and in memory
+ * submitted + 1 .. lastIndex in memory, not yet passed to the log writer
  * </pre>
  */
 final class RaftLogView {
@@ -31,11 +30,14 @@ final class RaftLogView {
     private long[] termValues = new long[8];
     private int termCount;
 
-    /** Whether the term of {@code firstIndex - 1} is known. False if the first segment is lost. */
+    /**
+     * Whether the term of the entry just before the log's first index is known. It is unknown if the log's first
+     * segment file, which records that term, is corrupt or missing.
+     */
     private boolean frontKnown;
 
-    // Ring buffer of the entries tailFirst..lastIndex, at [index & mask]. The cumulative array has the running total of
-    // frame bytes since startup.
+    // A ring buffer of the entries from tailFirst to lastIndex, each in slot (index & mask). For each slot, the array
+    // 'cumulative' holds the total size of all entries appended since startup, up to and including that entry.
     private LogEntry[] ring;
     private long[] cumulative;
     private int mask;
@@ -79,8 +81,8 @@ final class RaftLogView {
     }
 
     /**
-     * Sets the term of the entry just before an empty log to the term that the leader reported, if corruption had made
-     * that term unknown.
+     * Records the term that the leader reports for the entry just before this log's first index. Has an effect only if
+     * the log is empty and corruption had made that term unknown.
      */
     void knowFront(long index, long term) {
         if (isUnknownFront(index) && lastIndex == index) {
@@ -187,12 +189,15 @@ final class RaftLogView {
         return ring[(int) index & mask];
     }
 
-    /** Returns the frame bytes of the in-memory entries after the index. */
+    /** Returns the total encoded size of the in-memory entries after the given index. */
     long bytesAfter(long index) {
         return cumulativeLast - cumulativeAt(Math.min(index, lastIndex));
     }
 
-    /** Returns at least one entry and up to {@code bytesMax} frame bytes. The entries must be in memory. */
+    /**
+     * Returns consecutive entries from the given index, with a total encoded size of up to {@code bytesMax}. At least
+     * one entry is returned, even if it is larger. The entries must be in memory.
+     */
     List<LogEntry> slice(long from, int bytesMax) {
         long limit = cumulativeAt(from - 1) + bytesMax;
         long to = from;
@@ -253,7 +258,7 @@ final class RaftLogView {
     }
 
     /**
-     * Lowers the first index after older entries were backfilled.
+     * Lowers the log's first index, after entries before it were fetched from a peer.
      *
      * @param older the terms of the entries before the previous first index
      */
@@ -274,9 +279,9 @@ final class RaftLogView {
             }
         }
         for (int i = 0; i < count; i++) {
-            // Keep only the old term records that apply from the previous first index on, because the fetched terms
-            // cover everything before it. Also skip an old term that is lower than the fetched ones: such a term was
-            // only a guess, made because the first segment was lost.
+            // Copy the terms that this view already had, but only for indexes from the previous first index on, because
+            // the fetched terms cover all earlier indexes. Skip a term that is lower than the fetched ones: it was only
+            // a guess, made because the first segment file was lost.
             boolean applies = i == count - 1 || starts[i + 1] > oldFirst;
             if (applies && (termCount == 0 || values[i] >= termValues[termCount - 1])) {
                 pushTerm(Math.max(starts[i], oldFirst), values[i]);
@@ -286,7 +291,10 @@ final class RaftLogView {
         frontKnown = isFrontIn(older);
     }
 
-    /** Replaces the terms up to the index, without changing the entries. */
+    /**
+     * Replaces the recorded terms of all entries up to the given index with the terms read from the disk after a
+     * repair. The entries themselves are unchanged.
+     */
     void replaceTerms(List<TermStart> terms, long upTo) {
         if (upTo < firstIndex) {
             return;
@@ -324,7 +332,10 @@ final class RaftLogView {
         }
     }
 
-    /** Records entry 1 of term 0, which the store wrote directly when it joined the group. */
+    /**
+     * Records that the log consists of entry 1 in term 0. That entry holds the initial membership, and was written
+     * directly to the disk when this replica joined its group.
+     */
     void bootstrapped() {
         if (lastIndex != 0) {
             throw new InvariantViolation("adopted with a log up to " + lastIndex);
@@ -338,7 +349,10 @@ final class RaftLogView {
         return submitted < lastIndex || truncateFrom.isPresent();
     }
 
-    /** Returns and clears the pending truncation, which must be written before the entries of {@link #takeUnsubmitted}. */
+    /**
+     * Returns and clears the index from which the log on disk still has to be truncated, if any. The truncation must
+     * happen before the entries from {@link #takeUnsubmitted} are written.
+     */
     OptionalLong takeTruncation() {
         OptionalLong taken = truncateFrom;
         truncateFrom = OptionalLong.empty();

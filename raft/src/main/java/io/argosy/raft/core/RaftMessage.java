@@ -15,10 +15,11 @@ public sealed interface RaftMessage {
      * @param transfer whether this is a leadership transfer, in which case voters grant votes even if the leader is
      *     alive (R13)
      * @param leaderLost whether the candidate knows that the leader's process has died
-     * @param backfilling whether this is a pre-vote of a replica that is still fetching older log entries. An eligible voter
-     *     with a complete log should then campaign instead (D2)
-     * @param givesUp whether voters must give up corrupt entries that the candidate lacks. It is set once every voter
-     *     has responded in this term, and none has a usable entry that the candidate lacks
+     * @param backfilling whether this is a pre-vote of a replica that is still fetching older log entries. An eligible
+     *     voter with a complete log should then campaign instead (D2)
+     * @param givesUp whether voters must disregard their corrupt entries that the candidate lacks when they compare
+     *     logs. It is set once every voter has responded in this term, and none has a usable entry that the candidate
+     *     lacks
      */
     record VoteRequest(
             long term,
@@ -32,8 +33,8 @@ public sealed interface RaftMessage {
             implements RaftMessage {
 
         /**
-         * Creates an ordinary vote request, which does not ask voters to give up corrupt entries that the candidate
-         * lacks.
+         * Creates an ordinary vote request, which does not ask voters to disregard their corrupt entries when they
+         * compare their logs with the candidate's.
          */
         public VoteRequest(
                 long term,
@@ -72,7 +73,8 @@ public sealed interface RaftMessage {
     /**
      * An AppendEntries request.
      *
-     * @param session identifies the append stream ({@link RaftCore#peerReset}), and is echoed in the response (R27)
+     * @param session the number of the network stream that carries the request ({@link RaftCore#peerReset}). The
+     *     response echoes it, so that the leader can ignore responses from earlier streams (R27)
      * @param acknowledged whether the receiver has previously acknowledged the entry at {@code prevIndex} to this
      *     leader
      */
@@ -111,7 +113,8 @@ public sealed interface RaftMessage {
      *
      * @param commitIndex the leader's commit index; the receiver commits only entries that appends have shown to match
      *     the leader's log (R18)
-     * @param readRound the latest ReadIndex round; a response confirms all rounds up to it (R44)
+     * @param readRound the number of the leader's latest attempt to confirm its leadership for linearizable reads
+     *     (ReadIndex); a response confirms that attempt and all earlier ones (R44)
      * @param windowEnd the last index of the newest block of 1,024 entries that the leader has applied and hashed
      *     ({@link AppliedEntryHasher}), or 0
      * @param windowHash the hash of that block, which the receiver compares with its own to detect divergence
@@ -119,7 +122,10 @@ public sealed interface RaftMessage {
     record Heartbeat(long term, long commitIndex, long readRound, long session, long windowEnd, long windowHash)
             implements RaftMessage {
 
-        /** Creates a heartbeat that carries no hash of applied entries. */
+        /**
+         * Creates a heartbeat without the hash of applied entries that followers use to detect divergence from the
+         * leader.
+         */
         public Heartbeat(long term, long commitIndex, long readRound, long session) {
             this(term, commitIndex, readRound, session, 0, 0);
         }

@@ -19,7 +19,10 @@ final class RaftOutbox {
         now.add(new OutboundMessage(to, message));
     }
 
-    /** Queues a message that is sent once all changes up to and including this iteration are durable. */
+    /**
+     * Queues a message that is sent only once all log entries, terms and votes recorded up to the end of this event
+     * loop iteration are durable.
+     */
     void afterDurable(ReplicaId to, RaftMessage message) {
         if (message instanceof AppendResponse later && !afterDurable.isEmpty()) {
             OutboundMessage last = afterDurable.get(afterDurable.size() - 1);

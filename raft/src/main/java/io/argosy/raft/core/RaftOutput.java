@@ -9,20 +9,21 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The output of one event loop iteration, like etcd's Ready. The driver must, in this order, pass {@code persist} to
- * the log writer, send {@code sendNow}, apply entries up to {@code commitIndex}, complete reads, and announce the role.
+ * The work that {@code RaftCore} produces in one event loop iteration, like etcd's Ready. The event loop must, in this
+ * order, pass {@code persist} to the log writer, send {@code sendNow}, apply entries up to {@code commitIndex},
+ * complete reads, and announce any role change.
  *
  * <p>Safety depends on this order: a vote or an entry must be durable before any message reports it (Raft paper, figure
  * 2).
  *
- * @param sendNow the messages that may be sent before anything is durable
+ * @param sendNow the messages that need not wait for the disk write
  * @param commitIndex the index up to which entries must be applied; never decreases
- * @param readsReady the reads whose read index is confirmed
- * @param readsFailed the contexts of reads that failed because this replica is not the leader
+ * @param readsReady the linearizable reads for which a majority has confirmed this leader
+ * @param readsFailed the identifiers of the reads that failed because this replica is not the leader
  * @param membership the new membership in effect, after an append, a bootstrap or a truncation
- * @param logReads the entries that followers need and that are no longer in memory
- * @param fetchSnapshot the leader from which to fetch a snapshot, unless a fetch is in progress; the driver then calls
- *     {@link RaftCore#beginInstall}
+ * @param logReads the entries to read from the disk, because followers need them and they are no longer in memory
+ * @param fetchSnapshot the leader from which to fetch a snapshot, unless a fetch is in progress; after the fetch, the
+ *     event loop calls {@link RaftCore#beginInstall}
  */
 public record RaftOutput(
         Optional<PersistRequest> persist,
@@ -36,12 +37,12 @@ public record RaftOutput(
         Optional<ReplicaId> fetchSnapshot) {
 
     /**
-     * One request to the log writer, which processes requests in FIFO order. It writes the hard state, then truncates,
-     * then appends (R5). Once everything is durable, the driver calls {@link RaftCore#persisted} with {@code sequence}
-     * and then sends {@code sendAfterDurable}.
+     * One request to the log writer, which processes requests in FIFO order. The writer stores the term and vote, then
+     * truncates the log, then appends the entries (R5). Once everything is durable, the event loop calls
+     * {@link RaftCore#persisted} with {@code sequence} and then sends {@code sendAfterDurable}.
      *
      * @param sequence increases by one with each request
-     * @param term the core's term when the request was issued (R39)
+     * @param term this replica's term when the request was issued (R39)
      * @param truncateFrom the first index to remove before appending
      * @param prevTerm the term of the entry before {@code truncateFrom}
      */
@@ -57,9 +58,9 @@ public record RaftOutput(
     public record OutboundMessage(ReplicaId to, RaftMessage message) {}
 
     /**
-     * A read whose leadership check has succeeded.
+     * A linearizable read for which a majority has confirmed that this replica is still the leader.
      *
-     * @param index the read may be served once this index is applied
+     * @param index the log index that must be applied before the read is served
      */
     public record ReadReady(long context, long index) {}
 

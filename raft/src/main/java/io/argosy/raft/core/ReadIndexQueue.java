@@ -6,15 +6,21 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The reads that wait for a confirmation of leadership (ReadIndex, Raft dissertation, 6.4). Reads from one event loop
- * iteration share a heartbeat round. Each round has a unique number, and only responses to that round or a later one
- * confirm it (R44).
+ * The linearizable reads that wait for a majority to confirm that this replica is still the leader (ReadIndex, Raft
+ * dissertation, 6.4). The reads from one event loop iteration share one round of heartbeats. Each round has an
+ * increasing number, and only responses to that round or a later one confirm its reads (R44).
  */
 final class ReadIndexQueue {
 
-    /** Maximum number of queued reads. Further reads fail immediately. */
+    /**
+     * The maximum number of reads that can wait for a round of leadership-confirming heartbeats to start. Further reads
+     * fail immediately.
+     */
     static final int WAITING_MAX = 1 << 16;
-    /** Maximum number of rounds in flight. Later reads share the next round. */
+    /**
+     * The maximum number of rounds of leadership-confirming heartbeats in flight. Reads that arrive at this limit wait,
+     * and share the next round.
+     */
     private static final int OPEN_MAX = 4;
 
     private final ArrayDeque<HeartbeatRound> open = new ArrayDeque<>();
@@ -22,7 +28,7 @@ final class ReadIndexQueue {
     private int waitingCount;
     private long lastRound;
 
-    /** Returns the number of the latest round started. */
+    /** Returns the number of the most recently started round of heartbeats that confirm leadership for reads. */
     long lastRound() {
         return lastRound;
     }
@@ -43,14 +49,20 @@ final class ReadIndexQueue {
         return waitingCount > 0 && open.size() < OPEN_MAX;
     }
 
-    /** Starts a round for all queued reads. */
+    /**
+     * Starts a new round of heartbeats to confirm leadership for all queued reads. Once confirmed, those reads are
+     * served at the given index.
+     */
     void begin(long readIndex) {
         lastRound++;
         open.add(new HeartbeatRound(lastRound, readIndex, Arrays.copyOf(waiting, waitingCount)));
         waitingCount = 0;
     }
 
-    /** Completes all rounds up to the given one, which a majority has acknowledged. */
+    /**
+     * Adds the reads of the given heartbeat round and of all earlier rounds to the ready list. Called when a majority
+     * has acknowledged that round.
+     */
     void confirm(long round, List<ReadReady> ready) {
         while (!open.isEmpty() && open.getFirst().number <= round) {
             HeartbeatRound confirmed = open.removeFirst();

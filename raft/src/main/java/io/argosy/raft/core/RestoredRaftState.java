@@ -7,13 +7,14 @@ import java.util.Optional;
 /**
  * The Raft state that is loaded from disk at startup.
  *
- * @param configs the memberships that the log still knows, oldest first; empty if the replica belongs to no group. The
- *     first may precede the log, because it was in effect when the log's first entry was appended
+ * @param configs the known memberships with their log indexes, oldest first; empty if the replica belongs to no group.
+ *     The oldest may come from a trimmed entry, if it was still in effect at the log's first index
  * @param firstIndex the lowest index in the log, or {@code lastIndex + 1} if the log is empty
  * @param lastIndex the highest index in the log, or 0 if nothing was ever written
- * @param terms the first index of each term, in ascending order. The list also covers the entry just before the log,
- *     unless corruption has made that entry's term unknown
- * @param appliedIndex the index that is durable in the state machine, and therefore known to be committed
+ * @param terms each term with its first index, in ascending order. The list also covers the entry just before the log's
+ *     first index, unless corruption has made that entry's term unknown
+ * @param appliedIndex the last index that the state machine has durably applied, which is therefore known to be
+ *     committed
  * @param electable false while the log has corrupt entries; the replica then votes as if it had them, but does not
  *     campaign
  */
@@ -31,7 +32,7 @@ public record RestoredRaftState(
         configs = List.copyOf(configs);
     }
 
-    /** Returns the last membership in the log, or empty for a store without a group. */
+    /** Returns the last membership in the log, or empty if this replica belongs to no Raft group. */
     public Optional<IndexedMembership> membership() {
         return configs.isEmpty() ? Optional.empty() : Optional.of(configs.get(configs.size() - 1));
     }

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 final class TransferTargetSelector {
 
     /**
-     * Maximum number of committed entries that the target has not applied. It cannot serve until it has applied them.
+     * The maximum number of committed entries that a replica may still have to apply to be eligible for a leadership
+     * transfer. A new leader cannot serve requests until it has applied them.
      */
     private static final long APPLY_LAG_MAX = 10_000;
 
@@ -50,8 +51,8 @@ final class TransferTargetSelector {
             return forbid(
                     Reason.UNREACHABLE, name + " does not respond to the leader: start it, or choose another replica");
         }
-        // Reject a target with a slow or full disk, unless this leader's disk is full too, because the target is then
-        // no worse.
+        // Reject a transfer target whose disk is slow or full. The exception is a leader whose own disk is full,
+        // because the target is then no worse.
         if (peer.diskSlow && !disk.isFull()) {
             return forbid(
                     Reason.DISK_SLOW,

@@ -6,8 +6,8 @@ import java.util.Set;
 
 /**
  * Counts the votes of one election round. Only an explicit grant counts, and this replica's own vote counts once it is
- * durable (R1, R7). Also tracks the voters that responded with LOST_MORE, which means that their logs are longer than
- * the candidate's but the additional entries are corrupt.
+ * durable (R1, R7). Also tracks the voters that rejected the candidate with LOST_MORE: their logs are longer than the
+ * candidate's, but the additional entries are corrupt.
  */
 final class VoteTally {
 
@@ -45,7 +45,10 @@ final class VoteTally {
         return voters.contains(voter) && !answered.contains(voter);
     }
 
-    /** Returns whether all voters have responded and none has an entry that the candidate lacks. */
+    /**
+     * Returns whether every voter has either granted its vote, or reported that the entries it has beyond the
+     * candidate's log are corrupt. No voter then has a usable entry that the candidate lacks.
+     */
     boolean nobodyHasMore() {
         return !voters.isEmpty()
                 && voters.stream().allMatch(voter -> granted.contains(voter) || lostMore.contains(voter));

@@ -8,13 +8,19 @@ import java.util.Optional;
 /** Sends snapshot and log fetch requests to peers for the {@link BulkTransferWorker}. */
 interface BulkFetchClient {
 
-    /** Handles a response on the bulk transfer thread. */
+    /**
+     * Handles a peer's response to a request for snapshot or log data. Runs on the thread of the
+     * {@code BulkTransferWorker}.
+     */
     @FunctionalInterface
     interface ResponseHandler {
         void receive(BulkTransferMessages.Response answer) throws IOException;
     }
 
-    /** Handles a response on the bulk transfer thread. The argument is empty if the request failed. */
+    /**
+     * Handles the outcome of a request to a peer for snapshot or log data: the response, or empty if the request
+     * failed. Runs on the thread of the {@code BulkTransferWorker}.
+     */
     @FunctionalInterface
     interface CompletionHandler {
         void receive(Optional<BulkTransferMessages.Response> answer) throws IOException;

@@ -22,14 +22,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The worker for bulk transfers: it serves snapshots and log entries to peers, fetches missing data, and runs the
- * scrubber. It has its own thread because it blocks on the disk, and Raft decisions never wait for it.
+ * The background worker for large transfers and disk scans. It serves snapshots and log entries to peers, fetches the
+ * data that this replica lacks, and periodically verifies the checksums of all stored data. It has its own thread
+ * because it blocks on the disk, and Raft decisions never wait for it.
  */
 final class BulkTransferWorker implements SteppedWorker {
 
     private static final Logger log = LoggerFactory.getLogger(BulkTransferWorker.class);
 
-    /** The queue length above which further peer requests are rejected. */
+    /** The number of queued tasks above which peers' requests for snapshot or log data are rejected. */
     private static final int TASKS_MAX = 1024;
 
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -96,7 +97,7 @@ final class BulkTransferWorker implements SteppedWorker {
 
     /**
      * Durably marks the downloaded snapshot as complete, so that its installation resumes after a crash. Called after
-     * the core has decided to install it.
+     * {@code RaftCore} has decided to install the snapshot.
      */
     void publish(boolean keepsLog, Runnable published) {
         post(() -> {
@@ -122,7 +123,10 @@ final class BulkTransferWorker implements SteppedWorker {
         post(() -> logFetch.check(nanoClock.getAsLong()));
     }
 
-    /** Starts a scrub now at the given rate, or at the configured rate if it is 0. */
+    /**
+     * Starts verifying the checksums of all stored data now, reading at the given rate, or at the configured rate if
+     * the argument is 0.
+     */
     void scrub(long bytesPerSecond) {
         post(() -> scrub.begin(bytesPerSecond, nanoClock.getAsLong()));
     }
@@ -132,7 +136,8 @@ final class BulkTransferWorker implements SteppedWorker {
     }
 
     /**
-     * Returns the highest index that may be trimmed. A peer that is downloading a snapshot needs the entries after it.
+     * Returns the highest log index that may be trimmed without disrupting a peer that is downloading a snapshot. Such
+     * a peer needs the entries that follow the snapshot.
      */
     long pinnedIndex() {
         return source.pinnedIndex();
@@ -175,7 +180,7 @@ final class BulkTransferWorker implements SteppedWorker {
             long nextNanos = Math.min(Math.min(fetch.step(now), logFetch.step(now)), source.step(now));
             return Math.min(Math.min(IDLE_NANOS, nextNanos), scrub.step(now));
         } catch (DiskFullException e) {
-            // Discard the partial download to free its space, and fetch it again later (R35).
+            // Discard any partly downloaded snapshot or log segment to free its space. It is fetched again later (R35).
             log.warn("disk full, fetching from peers is paused reason={}", e.getMessage());
             abortFetches();
             return RETRY_NANOS;

@@ -3,8 +3,9 @@ package io.argosy.raft.node;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Determines which cached entries are old enough to evict. Followers and tailing consumers need only entries younger
- * than a second, and older entries would be copied by every young garbage collection. Owned by the event loop.
+ * Determines which log entries have been cached in memory long enough to be evicted. Followers and caught-up consumers
+ * need only the entries of the last second. Keeping older entries would make every young-generation garbage collection
+ * copy them. Used only by the Raft event loop.
  */
 final class CacheEvictionAgeTracker {
 
@@ -19,8 +20,8 @@ final class CacheEvictionAgeTracker {
     }
 
     /**
-     * Returns the index up to which cached entries are old enough to evict. This is the log's last index as of one to
-     * two sampling intervals ago, or 0 if there is no such sample.
+     * Returns the index up to which cached log entries are old enough to evict. This is the log's last index as it was
+     * about half a second to one second ago, or 0 shortly after startup.
      */
     long oldUpTo(long lastIndex, long nowNanos) {
         if (nowNanos - markNanos >= SPAN_NANOS) {

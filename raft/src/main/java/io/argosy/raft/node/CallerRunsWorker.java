@@ -5,9 +5,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a worker's steps either on a dedicated thread or on the thread that submits work. While the dedicated thread
- * sleeps, the submitting thread runs the step itself, because waking another thread costs more than the step. Bursts of
- * work are left to the dedicated thread, which batches them.
+ * Runs a worker either on a dedicated thread or on the thread that submits work to it. A worker runs in steps, each of
+ * which processes the work that is pending. While the dedicated thread sleeps, the submitting thread runs the step
+ * itself, because waking another thread costs more than the step. Bursts of work are left to the dedicated thread,
+ * which batches them.
  *
  * <p>Only one step runs at a time, and it sees the results of all earlier steps. A thread never waits for another
  * thread's step; the running thread checks for new work when it finishes. Because a step may run on any submitting
@@ -15,7 +16,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSignal {
 
-    /** Work that arrives this soon after a step is left to the dedicated thread, so that more can accumulate. */
+    /**
+     * Work that is submitted within this time after the worker last ran counts as a burst. The submitting thread does
+     * not process such work itself, but wakes the worker's dedicated thread, so that more work can accumulate into one
+     * batch.
+     */
     private static final long BURST_NANOS = 50_000;
 
     private final WorkerThreadSignal signal;
@@ -25,20 +30,23 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
     private volatile @Nullable SteppedWorker lane;
     private volatile @Nullable Throwable failure;
     /**
-     * Whether another step is needed because the last step did not finish its work. The worker's {@link #hasWork} may
-     * not report such leftover work.
+     * Whether the worker must run again because its last run left work unfinished. The worker's own {@link #hasWork}
+     * may not report such leftover work.
      */
     private volatile boolean unfinished;
-    /** The time at which the last step ended. Accessed only by the thread that runs a step. */
+    /**
+     * The time at which the worker last finished running. Accessed only by the thread that currently has the right to
+     * run the worker.
+     */
     private long lastTurnNanos;
-    /** The time at which the dedicated thread wakes up without a signal. */
+    /** The time at which the worker's dedicated thread will wake up on its own, if no other thread wakes it earlier. */
     private volatile long alarmNanos;
 
     /**
-     * Creates a runner without a worker.
+     * Creates an instance that has no worker to run until {@code share} is called.
      *
-     * @param signal wakes the dedicated thread
-     * @param tickNanos how late the dedicated thread may wake up
+     * @param signal wakes the dedicated thread that runs the worker when no submitting thread does
+     * @param tickNanos how late the dedicated thread may wake up for the worker's timers
      */
     CallerRunsWorker(WorkerThreadSignal signal, LongSupplier nanoClock, long tickNanos) {
         this.signal = signal;
@@ -47,7 +55,10 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
         this.lastTurnNanos = nanoClock.getAsLong() - BURST_NANOS;
     }
 
-    /** Sets the worker. Must be called before the dedicated thread starts; until then, work only accumulates. */
+    /**
+     * Sets the worker to run. Must be called before the worker's dedicated thread starts. Work that is submitted before
+     * this call stays queued.
+     */
     void share(SteppedWorker shared) {
         lane = shared;
         taken.set(false);
@@ -81,7 +92,10 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
         }
     }
 
-    /** Runs a step on the dedicated thread. */
+    /**
+     * Runs the worker once on its dedicated thread, unless another thread is running it. Rethrows any failure that the
+     * worker had on a submitting thread.
+     */
     @Override
     public long step() {
         SteppedWorker shared = lane;

@@ -28,7 +28,8 @@ final class DiagnosticBundleWriter {
     static final String FOLDER = "evidence";
 
     /**
-     * Prevents a crash loop from filling the disk. The first bundles are kept, because they are the most informative.
+     * The maximum number of diagnostic bundles on disk, which prevents a crash loop from filling the disk. At the limit
+     * no new bundles are written, because the earliest ones are the most informative.
      */
     private static final int BUNDLES_MAX = 16;
 
@@ -44,10 +45,10 @@ final class DiagnosticBundleWriter {
     }
 
     /**
-     * Writes and fsyncs a bundle.
+     * Writes and fsyncs a directory of diagnostic files that describe a fatal error.
      *
      * @param state a description of the replica's state
-     * @return the bundle's directory, or empty if the write failed or the maximum number of bundles exists
+     * @return the directory, or empty if the write failed or the maximum number of such directories exists
      */
     Optional<Path> write(Instant now, String lane, Throwable cause, String state, String inputs) {
         Path all = config.dataFolder().toAbsolutePath().resolve(FOLDER);
@@ -74,7 +75,8 @@ final class DiagnosticBundleWriter {
             disk.syncDirectory(config.dataFolder().toAbsolutePath());
             return Optional.of(bundle);
         } catch (IOException | RuntimeException e) {
-            // The replica stops regardless, and logs the original cause.
+            // Only log the failure to write the diagnostic files. The replica stops regardless, and logs the fatal
+            // error that caused the stop.
             log.error("evidence could not be written folder={}", bundle, e);
             return Optional.empty();
         }

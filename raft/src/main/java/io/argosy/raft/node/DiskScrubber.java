@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Periodically rereads all stored data at a low rate, so that corruption is found and repaired while other replicas
- * still have intact copies (docs/internals/raft-rules.md, section 9). Runs on the bulk transfer thread, one chunk per
- * step. Rewrites go through the log writer.
+ * still have intact copies (docs/internals/raft-rules.md, section 9). Runs on the thread of the
+ * {@code BulkTransferWorker}, and reads one chunk at a time. Corrupt files are rewritten on the log writer thread.
  *
  * <p>Reads use the page cache, so cached data is verified in memory rather than on disk.
  */
@@ -28,7 +28,10 @@ final class DiskScrubber {
     private static final Logger log = LoggerFactory.getLogger(DiskScrubber.class);
 
     private static final int STRETCH_BYTES = 1 << 20;
-    /** The minimum read rate. A small log is finished early, and the scrubber then idles until the next pass. */
+    /**
+     * The minimum rate at which stored data is reread for verification. A small log is therefore verified long before
+     * the configured interval ends, and the scrubber idles until the next interval.
+     */
     private static final long BYTES_PER_SECOND_MIN = 256 << 10;
 
     private static final int SHOWN_MAX = 100;
@@ -57,11 +60,13 @@ final class DiskScrubber {
      */
     private List<CorruptRange> counted = List.of();
     /**
-     * The segments that have a corrupt header copy or record trailer and are not repaired yet. They are remembered so
-     * that the statistics count each only once.
+     * The log segment files that have an unrepaired corruption in redundant metadata (a copy of the header, or a record
+     * trailer). They are remembered so that the statistics count each file only once.
      */
     private List<String> degraded = List.of();
-    /** The corrupt state files, as a map from file name to problem. */
+    /**
+     * The state machine's files that were found to be corrupt, as a map from file name to a description of the problem.
+     */
     private final Map<String, String> stateDamage = new TreeMap<>();
 
     private volatile ScrubStatus status = ScrubStatus.NONE;
@@ -69,7 +74,7 @@ final class DiskScrubber {
     private enum Phase {
         RESTING,
         LOG,
-        /** The log writer is verifying the metadata files. */
+        /** The phase in which the log writer thread verifies the small metadata files and rewrites corrupt ones. */
         SMALL_FILES,
         STATE
     }
@@ -77,7 +82,8 @@ final class DiskScrubber {
     /**
      * Creates an idle scrubber.
      *
-     * @param change runs its first argument on the log writer thread, and then its second on the bulk transfer thread
+     * @param change runs a disk action on the log writer thread, and then a completion callback on the scrubber's
+     *     thread
      */
     DiskScrubber(
             ReplicaStore store,
@@ -99,10 +105,13 @@ final class DiskScrubber {
         return status;
     }
 
-    /** Restarts the scrub on an operator's request, at the given rate or at the configured rate if it is 0. */
+    /**
+     * Starts verifying all stored data from the beginning, on an operator's request. Reads at the given rate, or at the
+     * configured rate if the argument is 0.
+     */
     void begin(long bytesPerSecond, long nowNanos) throws IOException {
         if (phase == Phase.SMALL_FILES) {
-            return; // No restart is needed: the current pass is almost done.
+            return; // No restart is needed: the running scrub is almost done.
         }
         end(nowNanos);
         start(bytesPerSecond > 0 ? bytesPerSecond : config.bytesPerSecond(), nowNanos);
@@ -138,7 +147,8 @@ final class DiskScrubber {
             if (beginsNanos - nowNanos > 0) {
                 return beginsNanos - nowNanos;
             }
-            // The first pass runs at full rate, because the disk may have been corrupted while the process was down.
+            // The first scrub after startup reads at the maximum configured rate, because the disk may have been
+            // corrupted while the process was down.
             start(finished == 0 ? config.bytesPerSecond() : rate(), nowNanos);
         }
         long waitNanos = pace.waitNanos(nowNanos);
@@ -220,7 +230,10 @@ final class DiskScrubber {
         }
     }
 
-    /** Ends the current pass, because a snapshot has replaced the log and the state. */
+    /**
+     * Ends the scrub that is in progress, because a snapshot has replaced the log and state files that it was
+     * verifying.
+     */
     void restart(long nowNanos) throws IOException {
         repaired += stateDamage.size();
         stateDamage.clear();
@@ -230,7 +243,8 @@ final class DiskScrubber {
     }
 
     /**
-     * Counts new corruption and repairs, including corruption found by reads. Returns whether there is new corruption.
+     * Updates the statistics of corrupt and repaired log locations, including corruption that ordinary reads have
+     * found. Returns whether there is new corruption since the last call.
      */
     private boolean count() {
         List<CorruptRange> now = store.log().damage();

@@ -22,17 +22,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bootstraps a new Raft group (D1). Every seed (configured peer) must be reachable and empty. All seeds then adopt the
- * same initial membership.
+ * Bootstraps a new Raft group (D1). Every configured peer must be reachable and have an empty data directory. All peers
+ * then durably store the same initial membership.
  *
- * <p>The seed with the lowest ID adopts it first. If two bootstraps run concurrently, one wins at that seed before the
- * other has changed anything. If a bootstrap is interrupted, any seed can finish it with the membership that the other
- * seeds have adopted. That membership contains store UUIDs, so only the original stores can complete it. A wiped store
- * has a new UUID and makes the bootstrap fail, so two wiped replicas never form a second group without the third.
+ * <p>The peer with the lowest ID stores it first. If two bootstraps run concurrently, one of them therefore wins at
+ * that peer before the other has changed anything. If a bootstrap is interrupted, any peer can finish it with the
+ * membership that some peers have already stored.
+ *
+ * <p>That membership contains the UUID of each data directory, so only the original directories can complete the
+ * bootstrap. A wiped directory has a new UUID and makes the bootstrap fail, so two wiped replicas never form a second
+ * group without the third.
  */
 final class GroupBootstrapper {
 
-    /** The CLI of every version matches on this text, to wait for replicas that are still starting. */
+    /**
+     * The error text for a peer that did not respond during bootstrap. It must not change, because every version of the
+     * CLI looks for it to decide to wait for replicas that are still starting.
+     */
     private static final String UNREACHABLE = "did not say what its store is";
 
     private static final Logger log = LoggerFactory.getLogger(GroupBootstrapper.class);

@@ -30,8 +30,8 @@ final class LogApplier implements SteppedWorker {
     private static final int RUN_BYTES_MAX = 4 << 20;
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     /**
-     * How long entries accumulate for the next batch if no proposer is waiting. On a follower, applying small batches
-     * costs more than the disk writes.
+     * How long committed entries accumulate before they are applied as one batch, if no caller is waiting for them.
+     * Without this delay, a follower would spend more on applying small batches than on its disk writes.
      */
     private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -52,7 +52,7 @@ final class LogApplier implements SteppedWorker {
     private final Queue<RaftProposal> proposals = new SpscUnboundedArrayQueue<>(1024);
     private final Queue<PendingRead> reads = new SpscUnboundedArrayQueue<>(64);
     private volatile long targetIndex;
-    /** The highest index for which a caller is waiting. */
+    /** The highest log index that a proposer or a linearizable read is waiting to see applied. */
     private volatile long awaitedIndex;
     /**
      * Whether the applier is waiting for more entries to form a larger batch. Meanwhile, it is woken only for an entry
@@ -63,16 +63,25 @@ final class LogApplier implements SteppedWorker {
     private volatile boolean finishing;
     private volatile boolean stopped;
 
-    /** The last applied index. It exceeds targetIndex only while a snapshot is being installed. */
+    /**
+     * The last applied index. It exceeds {@code targetIndex}, the index up to which applying was requested, only while
+     * a snapshot is being installed.
+     */
     private volatile long appliedIndex;
 
     /** The applied index at the time when the applier last became idle. */
     private long idleIndex;
 
     private boolean damageLogged;
-    /** The batch that failed because the state's disk was full. It is retried before any other entries. */
+    /**
+     * The batch of entries that could not be applied because the state machine's disk was full. It is retried before
+     * any other entries.
+     */
     private List<LogEntry> retryBatch = List.of();
-    /** Whether the applier is waiting for a repair or for disk space, so that new entries do not wake it. */
+    /**
+     * Whether the applier is blocked until a corrupt entry is repaired or disk space is freed. While it is blocked,
+     * newly committed entries do not wake it.
+     */
     private volatile boolean waitsForDisk;
 
     private volatile @Nullable RestoreRequest restore;
@@ -115,13 +124,19 @@ final class LogApplier implements SteppedWorker {
         wake.raise();
     }
 
-    /** Schedules the state to be replaced with a snapshot between two batches. Applying then resumes after it. */
+    /**
+     * Schedules the replacement of the state machine's state with a snapshot, which happens between two batches of
+     * entries. Applying then resumes with the entry after the snapshot's index.
+     */
     void restore(Path folder, long index, Runnable restored) {
         restore = new RestoreRequest(folder, index, restored);
         wake.raise();
     }
 
-    /** Removes and returns the oldest hash of 1,024 applied entries that the event loop has not collected yet. */
+    /**
+     * Removes and returns the oldest uncollected hash of a block of 1,024 applied entries. The event loop collects
+     * these hashes to detect divergence between replicas.
+     */
     Optional<HashedWindow> takeWindow() {
         return Optional.ofNullable(windows.poll());
     }
@@ -207,12 +222,14 @@ final class LogApplier implements SteppedWorker {
         } catch (IOException e) {
             throw new DiskFailure("restoring the state from " + due.folder + " failed", e);
         }
-        // A snapshot does not show whether these proposals were committed.
+        // Complete the pending proposals up to the snapshot's index as indeterminate, because a snapshot does not show
+        // whether they were committed.
         for (RaftProposal head = proposals.peek(); head != null && head.index <= due.index; head = proposals.peek()) {
             proposals.remove();
             head.listener.accept(new ProposeResult.Indeterminate(head.term));
         }
-        // Do not raise targetIndex yet: the log may still have different entries up to the snapshot index.
+        // Do not raise targetIndex, which allows entries to be read, to the snapshot's index yet. The local log may
+        // still hold entries up to that index that differ from the committed ones.
         window = new AppliedEntryHasher(due.index);
         retryBatch = List.of();
         appliedIndex = due.index;
@@ -249,7 +266,10 @@ final class LogApplier implements SteppedWorker {
         return 0;
     }
 
-    /** Returns the retry delay, or {@code ENDED} during shutdown. */
+    /**
+     * Returns the given delay before a failed attempt to apply entries is retried. During shutdown, returns
+     * {@code ENDED} instead, which stops the applier.
+     */
     private long retryAfter(long nanos) {
         return finishing ? ENDED : nanos;
     }
@@ -281,10 +301,10 @@ final class LogApplier implements SteppedWorker {
     }
 
     /**
-     * Completes the proposals whose outcome follows from the applied entry. The proposal at the same index succeeded if
-     * its term matches. A proposal of an older term at this or a higher index failed, because it cannot follow a
-     * committed entry of a newer term. A local truncation alone does not fail a proposal, because another replica may
-     * still have the entry.
+     * Completes the pending proposals whose outcome follows from the entry that was just applied. A proposal with the
+     * same index and term has succeeded. A proposal from an older term has failed, because it cannot be committed at or
+     * after a committed entry of a newer term. A local truncation alone does not fail a proposal, because another
+     * replica may still have its entry.
      */
     private void decide(LogEntry applied) {
         for (RaftProposal head = proposals.peek(); head != null; head = proposals.peek()) {
@@ -305,7 +325,10 @@ final class LogApplier implements SteppedWorker {
         return head != null && head.index <= appliedIndex;
     }
 
-    /** Completes the reads whose index is applied, and returns whether there were any. The queue is in index order. */
+    /**
+     * Completes the linearizable reads whose required log index has been applied, and returns whether there were any.
+     * The reads are queued in index order.
+     */
     private boolean completeReads() {
         boolean any = false;
         while (readIsDue()) {

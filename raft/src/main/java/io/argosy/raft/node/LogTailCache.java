@@ -26,8 +26,8 @@ final class LogTailCache {
     }
 
     /**
-     * Adds entries, replacing any at or after the first one's index, and evicts the oldest entries above the size
-     * limit.
+     * Adds consecutive entries, first dropping any cached entries at or after the index of the first new entry. Then
+     * evicts the oldest entries while the cache exceeds its size limit.
      *
      * @param evictableIndex the highest index that may be evicted; later entries are not on disk yet
      */
@@ -73,7 +73,7 @@ final class LogTailCache {
         }
     }
 
-    /** Empties the cache, because the log restarts after the index. */
+    /** Empties the cache, because a snapshot has replaced the log, which now continues after the given index. */
     void resetAfter(long index) {
         clear(index + 1);
     }
@@ -101,7 +101,8 @@ final class LogTailCache {
     }
 
     /**
-     * Returns consecutive cached entries up to the limits. The first entry is included even if it exceeds them.
+     * Returns consecutive cached entries from {@code fromIndex} to at most {@code toIndex}, within the given size and
+     * count limits. The first entry is included even if it exceeds the size limit.
      *
      * @return the entries, or an empty list if the first one is not cached
      */

@@ -25,11 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches missing log entries from peers: corrupt entries, and older entries to backfill, newest first (D2). It
- * rebuilds one segment at a time in a temporary file, which the log writer then renames into place.
+ * Fetches log entries from peers to replace corrupt local entries. Also fetches entries before the start of the local
+ * log that the state machine still needs, newest segment first (D2). It builds one segment at a time in a temporary
+ * file, which the log writer then renames into place.
  *
- * <p>A peer's entry is accepted only if it must be the same entry (R32): either its index is committed on both
- * replicas, or it has the term that the local log records for that index. Runs on the bulk transfer thread.
+ * <p>A peer's entry is accepted only if it is certainly the same as the missing entry (R32): either its index is
+ * committed on both replicas, or it has the term that the local log records for that index. Runs on the thread of the
+ * {@code BulkTransferWorker}.
  */
 final class MissingLogFetcher {
 
@@ -52,16 +54,25 @@ final class MissingLogFetcher {
     private long failedIndex;
 
     private int failures;
-    /** The peers that responded that the entry is trimmed, corrupt or beyond the end of their log. */
+    /**
+     * The peers that responded that they cannot provide the entry at {@code failedIndex}, because it is trimmed,
+     * corrupt or beyond the end of their log.
+     */
     private final Set<ReplicaId> lackedBy = new HashSet<>();
 
     private boolean prepending;
-    /** During a repair, the index range of the segment being rewritten, and the part of that range to keep. */
+    /**
+     * The index range of the corrupt segment that is being repaired. The field {@code wanted} is the part of that range
+     * that the replacement segment will contain.
+     */
     private IndexRange file = new IndexRange(1, 1);
 
     private IndexRange wanted = new IndexRange(1, 1);
 
-    /** Segments that could not be repaired in this round. Later segments are still attempted. */
+    /**
+     * The index ranges of the segments whose repair has failed. They are skipped until all other corrupt segments have
+     * been attempted, and are then retried.
+     */
     private final Set<IndexRange> stuck = new HashSet<>();
 
     private boolean prependingStuck;
@@ -80,12 +91,15 @@ final class MissingLogFetcher {
 
     private enum Phase {
         IDLE,
-        /** Querying a peer for the start of the segment to backfill, or for the term before the lost entries. */
+        /**
+         * The fetcher is asking a peer for what it needs to start a new segment file: the segment's first index, or the
+         * term of the entry before that index.
+         */
         LOCATING,
         FILLING,
         /** A request to a peer is in flight. */
         WAITING,
-        /** The log writer is renaming the new segment into place. */
+        /** The log writer thread is renaming the rebuilt segment file into the log directory. */
         INSERTING
     }
 
@@ -97,7 +111,7 @@ final class MissingLogFetcher {
         /** Returns the commit index, up to which all replicas have the same entries. */
         long committedIndex();
 
-        /** Returns the lowest index that the state still refers to. */
+        /** Returns the lowest log index whose entry the state machine still needs to read. */
         long neededFromIndex();
 
         /**
@@ -106,15 +120,19 @@ final class MissingLogFetcher {
          */
         long droppableIndex();
 
-        /** Runs {@code action} on the log writer thread, and then {@code done} on the bulk transfer thread. */
+        /** Runs {@code action} on the log writer thread, and then {@code done} on the fetcher's own thread. */
         void change(RaftLogWriter.DiskAction action, Runnable done);
 
         /**
-         * Reports that the first of these entries is corrupt locally and trimmed on peers, so it cannot be repaired.
+         * Reports that the first entry of the given range cannot be repaired, because it is corrupt locally and the
+         * peers have trimmed it.
          */
         void unrepairable(IndexRange entries);
 
-        /** Reports that entries were repaired or backfilled. */
+        /**
+         * Reports that entries fetched from a peer were added to the log, either in place of corrupt entries or before
+         * the log's first index.
+         */
         void repaired();
 
         /** Reports that the first index of the log has increased. */
@@ -207,7 +225,10 @@ final class MissingLogFetcher {
         }
     }
 
-    /** Returns whether the active segment is corrupt. It must be sealed before it can be rewritten. */
+    /**
+     * Returns whether the segment that is currently being appended to is corrupt. That segment must be closed for
+     * appends (sealed) before it can be rewritten.
+     */
     private boolean isActiveCorrupt() {
         List<IndexRange> ranges = raftLog.patchRanges();
         return raftLog.damage().stream()
@@ -254,8 +275,9 @@ final class MissingLogFetcher {
     }
 
     /**
-     * Determines the range of entries to fetch. Entries before the start of the local log are copied one segment at a
-     * time, so the peer is asked where its segment starts.
+     * Asks a peer for what is needed to start a new segment file. For a repair, that is the term of the entry before
+     * the segment. Entries before the start of the local log are copied one segment at a time, so for them the peer is
+     * first asked where its segment starts.
      */
     private void locate() {
         if (!prepending) {
@@ -296,8 +318,8 @@ final class MissingLogFetcher {
             } catch (CorruptEntryException e) {
                 log.debug("more corruption found during repair index={}", next);
             } catch (TrimmedException | IllegalArgumentException e) {
-                // Stop now, because the rate-limited fetch takes long and the log would reject the replacement segment
-                // anyway.
+                // The segment under repair was trimmed or truncated. Stop now instead of finishing the slow,
+                // rate-limited fetch, because the log would reject the replacement segment anyway.
                 abandon("the log was trimmed or truncated during the fetch");
                 return;
             }
@@ -367,8 +389,9 @@ final class MissingLogFetcher {
                 pace.consume(sizeOf(part.entries()), calls.nowNanos());
                 receiver.receive(part);
             } else {
-                // Finding an older segment on a peer takes two requests. Count a failure of either against the same
-                // index.
+                // Starting to copy a segment from before the local log takes two requests with different start indexes.
+                // Attribute a failure of either to the index just before the local log, so that failures of all peers
+                // add up.
                 long index = prepending && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
                 if (answer.isPresent() && answer.get() instanceof BulkTransferMessages.Rejected rejected) {
                     onRejected(index, rejected.reason());
@@ -388,7 +411,10 @@ final class MissingLogFetcher {
         }
     }
 
-    /** Resets the failure count when the index changes, because a peer that lacks one entry may have the next. */
+    /**
+     * Resets the count of peers that failed to provide an entry if the given index is a different entry. A peer that
+     * lacks one entry may still have the next.
+     */
     private void trackFailuresOf(long index) {
         if (failedIndex != index) {
             failedIndex = index;
@@ -401,7 +427,10 @@ final class MissingLogFetcher {
         return entries.stream().mapToLong(LogEntry::frameBytes).sum();
     }
 
-    /** Switches to the next peer, and gives up once every peer has failed to provide this entry. */
+    /**
+     * Switches to the next peer after the current one failed to provide the entry at the given index. Gives up once
+     * every peer has failed for that entry.
+     */
     private void nextSource(long index, String reason) throws IOException {
         log.info("cannot fetch log entries index={} from={} reason={}", index, sources.get(source), reason);
         trackFailuresOf(index);
@@ -434,7 +463,10 @@ final class MissingLogFetcher {
                 && wanted.to() <= replica.committedIndex();
     }
 
-    /** Trims the log past the corrupt entry, rewriting the part of its segment that is still needed. */
+    /**
+     * Trims the log past a corrupt entry that no peer can provide. If later entries of the same segment are still
+     * needed, they are rewritten into a shorter segment.
+     */
     private void dropEntry() throws IOException {
         long index = nextIndex();
         long to = wanted.to();
@@ -492,7 +524,10 @@ final class MissingLogFetcher {
         });
     }
 
-    /** Skips this segment for now, so that other segments are repaired first. */
+    /**
+     * Gives up on the segment that is being fetched for now, so that other segments are repaired first. The segment is
+     * retried later.
+     */
     private void abandonFor(String reason) {
         if (trimmedElsewhere && !prepending) {
             replica.unrepairable(new IndexRange(nextIndex(), wanted.to()));
@@ -525,7 +560,7 @@ final class MissingLogFetcher {
         }
     }
 
-    /** Starts over, because a snapshot has replaced the log. */
+    /** Cancels the current fetch and checks for missing entries again, because a snapshot has replaced the log. */
     void restart() {
         reset();
         stuck.clear();
@@ -538,7 +573,8 @@ final class MissingLogFetcher {
             try {
                 patch.get().close();
             } catch (IOException e) {
-                // Harmless: the temporary files are deleted before the next replacement segment is built.
+                // This failure is harmless, because leftover temporary files are deleted before the next replacement
+                // segment is built.
                 log.debug("closing a temporary log file failed", e);
             }
         }

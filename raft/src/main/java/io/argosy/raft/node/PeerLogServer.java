@@ -13,7 +13,10 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves log entries from the local disk to peers that repair or backfill. Runs on the bulk transfer thread. */
+/**
+ * Serves log entries from the local disk to peers that need to replace corrupt entries, or that lack entries before the
+ * start of their log. Runs on the thread of the {@code BulkTransferWorker}.
+ */
 final class PeerLogServer {
 
     private static final Logger log = LoggerFactory.getLogger(PeerLogServer.class);
@@ -35,7 +38,8 @@ final class PeerLogServer {
 
     BulkTransferMessages.Response read(BulkTransferMessages.ReadLog request) {
         long from = request.fromIndex();
-        // Get the commit index before reading: an entry that is uncommitted now may be replaced after the read.
+        // Get the commit index before reading the entries. Otherwise an entry could be read while uncommitted, then be
+        // replaced, and wrongly be reported to the peer as committed.
         long committed = committedIndex.getAsLong();
         if (from > raftLog.lastIndex()) {
             return new BulkTransferMessages.Rejected(Reason.NEVER_HAD, "the log ends at " + raftLog.lastIndex());

@@ -15,14 +15,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves snapshots to peers. A snapshot is taken on request and kept for a while after its last read, so that the peer
- * can still get the entries that follow it. Runs on the bulk transfer thread.
+ * Serves snapshots of the state machine to peers. A snapshot is taken on request, and is kept for a while after its
+ * last read. While it exists, the log entries that follow it are not trimmed, so that the peer can still get them. Runs
+ * on the thread of the {@code BulkTransferWorker}.
  */
 final class PeerSnapshotServer {
 
     private static final Logger log = LoggerFactory.getLogger(PeerSnapshotServer.class);
 
-    /** The idle time after which the snapshot is deleted. The peer must resume log replication within this time. */
+    /**
+     * How long a snapshot is kept after a peer last read from it. The peer must resume log replication within this
+     * time, because the entries after the snapshot may then be trimmed.
+     */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** The maximum age of a snapshot that is reused for a new request. */
@@ -44,8 +48,8 @@ final class PeerSnapshotServer {
     }
 
     /**
-     * Returns the highest index that may be trimmed, because a snapshot's reader needs the entries after it. May be
-     * called from any thread.
+     * Returns the highest log index that may be trimmed without disrupting a peer that is downloading a snapshot. Such
+     * a peer needs the entries that follow the snapshot. May be called from any thread.
      */
     long pinnedIndex() {
         return pinnedIndex;
@@ -77,9 +81,13 @@ final class PeerSnapshotServer {
                 id, current.orElseThrow().manifest().encode());
     }
 
-    /** Takes a snapshot. Returns false if nothing is applied yet, for example because this store was just replaced. */
+    /**
+     * Takes a snapshot of the state machine. Returns false if no entry has been applied yet, for example because this
+     * replica's data directory was just replaced.
+     */
     private boolean take(long nowNanos) throws IOException {
-        // Prevent trimming first, because the term at the snapshot's index must still be known afterwards.
+        // Block log trimming before taking the snapshot, because the term of the snapshot's last entry must still be in
+        // the log afterwards.
         pinnedIndex = store.log().firstIndex();
         long index = stateMachine.snapshot(store.checkpointDirectory());
         if (index == 0) {
@@ -113,7 +121,10 @@ final class PeerSnapshotServer {
         }
     }
 
-    /** Deletes an idle snapshot, and returns the nanoseconds until the next check. */
+    /**
+     * Deletes the snapshot if no peer has read from it for a while. Returns the nanoseconds until this method should be
+     * called again.
+     */
     long step(long nowNanos) {
         if (current.isPresent() && nowNanos - usedNanos > IDLE_NANOS) {
             drop();
@@ -127,7 +138,7 @@ final class PeerSnapshotServer {
             try {
                 current.get().close();
             } catch (IOException e) {
-                // The next startup deletes the remaining files.
+                // Only log the failure, because the next startup deletes leftover snapshot files.
                 log.warn("cannot delete a snapshot", e);
             }
             current = Optional.empty();

@@ -16,7 +16,10 @@ import java.util.concurrent.CompletableFuture;
 final class PendingAdminRequests {
 
     private final RaftCore core;
-    /** The time after a transfer by which a new leader must be known; otherwise the result is unknown. */
+    /**
+     * How long after the start of a leadership transfer a new leader must be known. After that, the transfer's outcome
+     * is reported as unknown.
+     */
     private final long transferNanosMax;
 
     private final List<PendingChange> changes = new ArrayList<>();

@@ -29,13 +29,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Forcibly recovers a group that has permanently lost the majority of its voters (docs/internals/raft-rules.md, section
- * 12). It works offline on the data directories of the surviving replicas, and locks them while open. Entries stored
- * only on the failed replicas are lost, even if they were acknowledged.
+ * Forcibly recovers a Raft group that has permanently lost the majority of its voters (docs/internals/raft-rules.md,
+ * section 12). It works offline on the data directories of the surviving replicas, and locks them while open. Entries
+ * stored only on the failed replicas are lost, even if they were acknowledged.
  *
- * <p>The most up-to-date survivor gets a membership without the failed replicas, as the first entry of a new term. All
- * given survivors get that term and a new, higher recovery epoch. Peers and name servers then reject replicas of an
- * older epoch. An interrupted recovery must be repeated from the start.
+ * <p>A membership without the failed replicas is appended to the log of the most up-to-date survivor, as the first
+ * entry of a new term. All survivors store that term and a higher recovery epoch, which counts the group's forced
+ * recoveries. Peers and name servers then reject replicas with an older epoch. An interrupted recovery must be repeated
+ * from the start.
  */
 public final class QuorumLossRecovery implements AutoCloseable {
 
@@ -46,10 +47,11 @@ public final class QuorumLossRecovery implements AutoCloseable {
     /**
      * The state found in the data directory of a surviving replica.
      *
-     * @param appliedIndex the index that is durable in its state, and therefore known to be committed
+     * @param appliedIndex the last index that its state machine has durably applied, which is therefore known to be
+     *     committed
      * @param membership the membership in effect at the end of its log
-     * @param mayHaveLostMore whether its log was once longer, so that it would not vote for a candidate with the same
-     *     log
+     * @param mayHaveLostMore whether it has lost entries from the end of its log. It then votes as if it still had
+     *     them, and so rejects even a candidate whose log equals its current one
      */
     public record SurvivingReplica(
             Path folder,
@@ -154,8 +156,8 @@ public final class QuorumLossRecovery implements AutoCloseable {
     /**
      * Plans the recovery without changing anything.
      *
-     * @param dead all other members of the group, which will be removed permanently
-     * @param wanted the survivor whose log to continue with, or empty for the most up-to-date one
+     * @param dead the members of the group that did not survive, which will be removed permanently
+     * @param wanted the surviving replica whose log the group continues with, or empty for the most up-to-date one
      */
     public PlanResult plan(Set<ReplicaId> dead, Optional<ReplicaId> wanted) {
         List<SurvivingReplica> survivors = survivors();
@@ -250,7 +252,8 @@ public final class QuorumLossRecovery implements AutoCloseable {
 
     /** Executes the plan. The changes are durable on return. */
     public void execute(RecoveryPlan plan) throws IOException {
-        // Write the term and vote first, so that no survivor can elect another leader in the new term.
+        // First make every surviving replica store the new term with a vote for the replica whose log is kept, so that
+        // no other leader can be elected in that term.
         HardState state = new HardState(plan.term(), Optional.of(plan.source().id()));
         for (OpenStore each : opened) {
             each.store.saveHardState(state);

@@ -23,9 +23,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Implements the administrative Raft operations, which may be called from any thread. Adding a replica takes two steps:
- * its data directory is assigned to the group, so that it follows the leader, and then it is added to the membership.
- * If the second step never happens, the replica waits harmlessly as a non-member.
+ * Implements the administrative Raft operations, which may be called from any thread. Adding a replica takes two steps.
+ * First its empty data directory is assigned to the group, so that the replica accepts the leader's messages. Then the
+ * replica is added to the membership. If the second step never happens, the replica waits harmlessly as a non-member.
  */
 final class RaftAdminOperations implements AdminOperations {
 
@@ -57,7 +57,8 @@ final class RaftAdminOperations implements AdminOperations {
         }
         Membership members = now.membership().get();
         if (members.isRetired(id) || members.member(id).isPresent()) {
-            // Let the core reject the request, without contacting the new store. The UUID is a placeholder.
+            // The replica ID is taken or was used before. Submit the change anyway, without contacting the new replica,
+            // so that RaftCore produces the rejection. The all-zero UUID is a placeholder.
             return change(
                     new MembershipChange.AddLearner(members.member(id).orElse(new RaftMember(id, new UUID(0, 0)))));
         }

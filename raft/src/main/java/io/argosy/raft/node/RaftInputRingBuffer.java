@@ -15,11 +15,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A ring buffer of the latest event loop inputs, for the diagnostic bundle. Each input takes eight longs. Recording
- * allocates nothing, because it runs for every message. Payloads are not recorded. Owned by the event loop; another
- * thread that reads it while the loop runs may see a partly written record.
+ * A ring buffer of the latest inputs to the Raft event loop, which is dumped to a diagnostic file after a fatal error.
+ * Each input takes eight longs, and payloads are not recorded. Recording allocates nothing, because it runs for every
+ * message. Only the event loop writes to the buffer; another thread that reads it while the loop runs may see a partly
+ * written record.
  */
-@SuppressWarnings("EnumOrdinal") // The ordinals appear only in memory and in diagnostics.
+@SuppressWarnings("EnumOrdinal") // Enum ordinals appear only in memory and in diagnostics.
 final class RaftInputRingBuffer {
 
     /** The number of inputs that are kept. */
@@ -31,10 +32,15 @@ final class RaftInputRingBuffer {
 
     private static final List<Kind> KINDS = List.of(Kind.values());
 
-    /** The type of an input, with the names of its values. */
+    /**
+     * The type of a recorded event loop input. Each type lists the labels under which its recorded numbers are printed.
+     */
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
     private enum Kind {
-        /** "why" is 0 for an election timeout, 1 for a leadership transfer, and 2 if the leader is known to be gone. */
+        /**
+         * A received vote request. The value labeled "why" gives the reason for the election: 0 for a timeout, 1 for a
+         * leadership transfer, and 2 if the leader is known to have died or resigned.
+         */
         VOTE_REQUEST("term", "lastIndex", "lastTerm", "preVote", "why", "hollow"),
         VOTE_RESPONSE("term", "granted", "preVote", "refusal"),
         APPEND_REQUEST("term", "prevIndex", "prevTerm", "commitIndex", "session", "entries"),
@@ -140,7 +146,10 @@ final class RaftInputRingBuffer {
         return set ? 1 : 0;
     }
 
-    /** Sets the values of the record that is appended next. */
+    /**
+     * Writes the six numeric values of an input into the next free slot. The following call of {@code append} completes
+     * that slot.
+     */
     private void setValues(long a, long b, long c, long d, long e, long f) {
         int at = (int) (count % INPUTS) * WORDS;
         words[at + 2] = a;

@@ -29,11 +29,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The worker that makes write requests durable in order, and then sends the messages that waited for them. All requests
- * queued during one fsync share the next fsync (group commit). Only this worker writes to the store. Its queue is
- * bounded by the core's limits on uncommitted and in-flight bytes.
+ * The worker that makes log entries, terms and votes durable in request order, and then sends the messages that waited
+ * for those writes. All requests queued during one fsync share the next fsync (group commit). Only this worker writes
+ * to the replica's store. Its queue is bounded indirectly, by the limits of {@code RaftCore} on uncommitted and
+ * in-flight bytes.
  *
- * <p>A step consists of {@link #gather} and {@link #perform}. The simulator inserts the disk latency between them.
+ * <p>Each unit of work is split into {@link #gather}, which selects it, and {@link #perform}, which executes it, so
+ * that the simulator can insert the disk latency between them.
  */
 final class RaftLogWriter implements SteppedWorker {
 
@@ -42,7 +44,8 @@ final class RaftLogWriter implements SteppedWorker {
     private static final long BATCH_BYTES_MAX = 4 << 20;
     private static final long ASYNC_SYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /**
-     * The unsynced bytes that trigger an early fsync. Flushing 100 ms of writes at once would stall the next writes.
+     * With asynchronous flush, the number of unsynced bytes that triggers an fsync before the periodic one, which runs
+     * every 100 ms. Under heavy load, flushing 100 ms of writes at once would stall the next writes.
      */
     private static final long ASYNC_SYNC_BYTES = 4 << 20;
 
@@ -65,9 +68,12 @@ final class RaftLogWriter implements SteppedWorker {
     private final ArrayDeque<WriterTask> taken = new ArrayDeque<>();
     /** The task that {@link #gather} selected for the next {@link #perform}. */
     private @Nullable WriterTask gathered;
-    /** The remaining writes of the current batch. After a disk-full error, the first one is retried. */
+    /**
+     * The disk operations that remain to be done for the current batch of write requests. An operation that fails
+     * because the disk is full stays at the head and is retried.
+     */
     private final ArrayDeque<DiskAction> writes = new ArrayDeque<>();
-    /** The requests in the current batch. */
+    /** The write requests that are currently being made durable together, with one append and one fsync. */
     private List<PersistRequest> requests = List.of();
 
     private long batchBytes;
@@ -83,7 +89,8 @@ final class RaftLogWriter implements SteppedWorker {
 
     private final AtomicLong writableBytes = new AtomicLong();
     /**
-     * The bytes by which the limit {@code writableBytes} may be exceeded for commands that allow the log to be trimmed.
+     * The extra bytes beyond {@code writableBytes} that may be written for commands that free disk space. Without this
+     * allowance, a log at its size limit would reject the command that trims it.
      */
     private volatile long overdraftBytes;
 
@@ -94,10 +101,16 @@ final class RaftLogWriter implements SteppedWorker {
 
     /** Whether the group uses asynchronous flush, which acknowledges before fsync (D3). */
     private volatile boolean async;
-    /** The flush mode last applied to the store. */
+    /**
+     * Whether the store is currently set to asynchronous flush. This follows the requested mode, {@code async}, at the
+     * start of the next batch of writes.
+     */
     private boolean asyncNow;
 
-    /** The bytes that were acknowledged but not fsynced yet. */
+    /**
+     * The size of the log entries that were acknowledged but are not fsynced yet, which is nonzero only with
+     * asynchronous flush.
+     */
     private long unsyncedBytes;
 
     private long nextSyncNanos;
@@ -170,17 +183,26 @@ final class RaftLogWriter implements SteppedWorker {
         wake.raise();
     }
 
-    /** Sets the maximum log size, effective at the next space check; 0 means that only the disk limits it. */
+    /**
+     * Sets the maximum log size, or removes the limit if the argument is 0. The change takes effect when the writer
+     * next recomputes the available disk space.
+     */
     void limit(long logBytesMax) {
         maxBytes = logBytesMax > 0 ? logBytesMax : Long.MAX_VALUE;
     }
 
-    /** Enables or disables asynchronous flush, effective from the next batch. */
+    /**
+     * Enables or disables asynchronous flush, which acknowledges entries before they are fsynced. Takes effect with the
+     * next batch of writes.
+     */
     void async(boolean wanted) {
         async = wanted;
     }
 
-    /** Sets the role for the next batches. The leader writes through the page cache, because consumers read from it. */
+    /**
+     * Tells the writer whether this replica is the leader, which decides how later entries are written. A leader writes
+     * through the page cache, because consumers read from it. A follower may use direct I/O.
+     */
     void setLeader(boolean isLeader) {
         leader = isLeader;
     }
@@ -195,7 +217,10 @@ final class RaftLogWriter implements SteppedWorker {
         wake.raise();
     }
 
-    /** Runs a change to the store between two batches, and then calls {@code done} on the writer thread. */
+    /**
+     * Runs a change to the store, such as a repair, on the writer thread between two batches of log writes. Then calls
+     * {@code done} on the same thread.
+     */
     void change(DiskAction action, Runnable done) {
         queue.add(new WriterTask.StoreChange(action, done));
         wake.raise();
@@ -217,9 +242,10 @@ final class RaftLogWriter implements SteppedWorker {
     }
 
     /**
-     * Like {@link #rejection(long)}, with extra space for commands that free space.
+     * Returns the reason for rejecting a proposal of this size, or empty if there is enough disk space for it. A
+     * command that frees space may exceed the log's size limit.
      *
-     * @param makesRoom the result of {@link io.argosy.raft.StateMachine#freesSpace}
+     * @param makesRoom the result of {@link io.argosy.raft.StateMachine#freesSpace} for the command
      */
     Optional<String> rejection(long proposedBytes, boolean makesRoom) {
         if (full) {
@@ -231,7 +257,7 @@ final class RaftLogWriter implements SteppedWorker {
                 : Optional.of("disk full: " + Math.max(0, writable) + " bytes may still be written to the log");
     }
 
-    /** Returns whether there is no space for a full batch of new entries (R35). */
+    /** Returns whether the log has too little space left for a maximum-size append request (R35). */
     boolean isFull() {
         return rejection(config.limits().batchBytesMax()).isPresent();
     }
@@ -329,7 +355,10 @@ final class RaftLogWriter implements SteppedWorker {
         }
     }
 
-    /** Combines the request and the writes queued directly after it into one append and one fsync. */
+    /**
+     * Combines the given write request with those queued directly after it, so that they share one append and one
+     * fsync.
+     */
     private void gatherBatch(WriterTask.Write first) {
         requests = new ArrayList<>();
         batchBytes = first.sizeBytes;
@@ -339,8 +368,8 @@ final class RaftLogWriter implements SteppedWorker {
             requests.add(next.request);
             batchBytes += next.sizeBytes;
         }
-        // Write the newest hard state first, so that a term is durable before its entries (R5). Persisting a vote
-        // earlier than necessary is harmless.
+        // Write the newest term and vote of the batch before any entries, so that a term is durable before its entries
+        // are (R5). Persisting a vote earlier than necessary is harmless.
         Optional<HardState> hardState = Optional.empty();
         for (PersistRequest request : requests) {
             hardState = request.hardState().isPresent() ? request.hardState() : hardState;
@@ -372,7 +401,8 @@ final class RaftLogWriter implements SteppedWorker {
     private void batchIsDurable() {
         writableBytes.addAndGet(-batchBytes);
         queuedBytes.addAndGet(-batchBytes);
-        // Publish the sequence before sending: a response may reach the event loop immediately and must see it.
+        // Publish the sequence number of the last durable write before sending the messages that waited for it. A
+        // peer's response may reach the event loop immediately, and the loop must then know that the write is durable.
         persistedSequence = requests.get(requests.size() - 1).sequence();
         for (PersistRequest request : requests) {
             for (OutboundMessage outbound : request.sendAfterDurable()) {
@@ -427,7 +457,8 @@ final class RaftLogWriter implements SteppedWorker {
                 return true;
             }
             try {
-                // A retry on a full disk keeps the original start time, so the write counts as stalled.
+                // When a write is retried on a full disk, keep the start time of the first attempt, so that the disk is
+                // reported as stalled.
                 long begun = full ? ioSinceNanos : ioBegins();
                 write.run();
                 ioEnds(begun);

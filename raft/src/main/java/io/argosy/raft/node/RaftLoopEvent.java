@@ -40,7 +40,10 @@ sealed interface RaftLoopEvent
      */
     record LogReadCompleted(ReplicaId peer, long session, List<LogEntry> entries) implements RaftLoopEvent {}
 
-    /** An infrequent event. */
+    /**
+     * An event outside normal replication, such as an administrative request, a repair or a snapshot. The diagnostic
+     * input history records only the type of such an event.
+     */
     sealed interface RareEvent extends RaftLoopEvent {}
 
     record Adopted(Membership membership, CompletableFuture<Void> answer) implements RareEvent {}
@@ -49,7 +52,10 @@ sealed interface RaftLoopEvent
 
     record DamageFound() implements RareEvent {}
 
-    /** The first of these entries is corrupt locally and trimmed on the peers, so its segment cannot be repaired. */
+    /**
+     * Reports that the first entry of the given range is corrupt locally and trimmed on the peers, so its log segment
+     * cannot be repaired.
+     */
     record Unrepairable(IndexRange entries) implements RareEvent {}
 
     /** A snapshot has been fetched and verified. */
@@ -58,7 +64,10 @@ sealed interface RaftLoopEvent
     /** The state machine has restored the snapshot. */
     record StateRestored(SnapshotManifest manifest, boolean keepsLog) implements RareEvent {}
 
-    /** The snapshot is installed: the log now starts after it, or was kept unchanged. */
+    /**
+     * Reports that a snapshot's installation is complete. The log was kept unchanged if {@code keepsLog} is set, and
+     * otherwise now starts after the snapshot's index.
+     */
     record SnapshotTakenOver(SnapshotManifest manifest, boolean keepsLog) implements RareEvent {}
 
     /** A segment with corrupt or missing entries has been replaced. */

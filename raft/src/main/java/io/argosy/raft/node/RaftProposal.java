@@ -4,7 +4,10 @@ import io.argosy.raft.ProposeResult;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/** A proposal in flight. It passes from the caller to the event loop, which assigns its index, and to the applier. */
+/**
+ * A proposed log entry whose outcome is not known yet. The proposing thread passes it to the event loop, which assigns
+ * its index. The applier later reports the outcome to its listener.
+ */
 final class RaftProposal implements RaftLoopEvent {
 
     final ByteBuffer payload;
@@ -12,7 +15,8 @@ final class RaftProposal implements RaftLoopEvent {
     final Consumer<ProposeResult> listener;
     final int sizeBytes;
 
-    // Set by the event loop before the applier sees the proposal.
+    // The index and term of the proposed entry. The event loop sets them before it passes the proposal to the applier
+    // thread.
     long index;
     long term;
 

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The production {@link RaftNode}. It runs a {@link ReplicaEventLoop} with one thread each for the event loop, the log writer,
- * the applier and bulk transfers, plus a pool of reader threads.
+ * The production {@link RaftNode}. It runs a {@link ReplicaEventLoop} with one thread each for the event loop, writing
+ * the log, applying entries, and transferring snapshots and repairs, plus a pool of threads that read the log.
  */
 public final class RaftServer implements RaftNode {
 
@@ -57,7 +57,10 @@ public final class RaftServer implements RaftNode {
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean killed;
 
-    /** Whether {@link #close} timed out waiting for a thread, which may then find its state machine closed. */
+    /**
+     * Whether {@link #close} gave up waiting for a worker thread to stop. That thread may later fail because the state
+     * machine has been closed, and such a failure is not treated as fatal.
+     */
     private volatile boolean abandoned;
 
     /**
@@ -137,7 +140,8 @@ public final class RaftServer implements RaftNode {
     }
 
     /**
-     * Starts a watchdog that halts the process if writing the diagnostic bundle hangs, for example on a stalled disk.
+     * Starts a watchdog for the handling of a fatal error. The watchdog halts the process if the failed thread hangs
+     * while it writes diagnostic files, for example on a stalled disk.
      */
     private void startHaltWatchdog(Throwable cause) {
         Thread thread = Thread.currentThread();
@@ -218,8 +222,9 @@ public final class RaftServer implements RaftNode {
     }
 
     /**
-     * Blocks until the log is fsynced. This matters only with asynchronous flush, where the state must not become
-     * durable before the log (D3). Must not be called from the replica's own threads.
+     * Blocks until the log is fsynced. This matters only with asynchronous flush, where callers use it so that the
+     * state machine's data does not become durable before the log does (D3). Must not be called from the replica's own
+     * threads.
      */
     public void syncLog() {
         if (!closed.get()) {
@@ -235,7 +240,7 @@ public final class RaftServer implements RaftNode {
         replica.drain(time.toNanos());
     }
 
-    /** Returns the remaining time of {@link #drain}. */
+    /** Returns how much longer this replica avoids leadership because of {@link #drain}, or zero if it does not. */
     public Duration drained() {
         return Duration.ofNanos(replica.drainedNanos(surroundings.nanoClock().getAsLong()));
     }
@@ -257,7 +262,10 @@ public final class RaftServer implements RaftNode {
         close(JOIN_MILLIS);
     }
 
-    /** Closes the replica, waiting at most the given time for the state machine. */
+    /**
+     * Closes the replica, waiting at most the given time for the state machine to finish applying the committed
+     * entries.
+     */
     void close(long applierMillis) {
         if (!closed.compareAndSet(false, true)) {
             return;

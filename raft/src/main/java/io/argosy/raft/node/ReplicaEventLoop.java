@@ -62,14 +62,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A replica's event loop and its workers, without any threads. Each iteration feeds the queued inputs to the
- * {@link RaftCore}, takes the effects once, and passes them to the log writer, the transport and the applier. The
- * workers report progress through increasing counters, so completions cannot be lost or pile up.
+ * {@link RaftCore}, collects the resulting work once, and passes it to the log writer, the transport and the applier.
+ * The workers report progress through increasing counters rather than events, so completions cannot be lost or pile up.
  *
- * <p>{@link RaftServer} runs the replica on threads. The simulator steps it, the {@link #writer} and the
- * {@link #applier} in virtual time.
+ * <p>{@link RaftServer} runs this loop and the workers on threads. The simulator instead runs the loop, the
+ * {@link #writer} and the {@link #applier} one step at a time in virtual time.
  *
- * <p>The inbox limits proposals and messages by count and size. Beyond those limits, a proposal is rejected as busy and
- * a message is dropped, which Raft tolerates. All other inputs are rare.
+ * <p>The input queue limits proposals and peer messages by count and size. Beyond those limits, a proposal is rejected
+ * as busy and a message is dropped, which Raft tolerates. All other inputs are rare.
  */
 final class ReplicaEventLoop implements SteppedWorker {
 
@@ -107,7 +107,8 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final PendingAdminRequests requests;
     private final RaftAdminOperations operators;
 
-    // The inbox.
+    // The queue of inputs for the event loop, followed by the counters that limit the queued proposals and peer
+    // messages.
     private final Queue<RaftLoopEvent> inbox = new MpscUnboundedArrayQueue<>(1024);
     private final AtomicInteger inboxProposals = new AtomicInteger();
     private final AtomicLong inboxProposalBytes = new AtomicLong();
@@ -115,7 +116,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final AtomicLong inboxMessageBytes = new AtomicLong();
     private final long inboxMessageBytesMax;
 
-    // State owned by the event loop.
+    // The following fields are accessed only by the thread that runs the event loop.
     private final Map<Long, CompletableFuture<Long>> waitingReads = new HashMap<>();
     private final RaftInputRingBuffer inputs = new RaftInputRingBuffer();
     private final DiagnosticBundleWriter evidence;
@@ -125,14 +126,20 @@ final class ReplicaEventLoop implements SteppedWorker {
     private long nextTickNanos;
     private boolean leaving;
     private boolean flushDiffers;
-    /** The last entry that this replica may have acknowledged and no longer has. */
+    /**
+     * The term and index of the last entry that this replica may have acknowledged but has since lost. It is remembered
+     * here so that each such loss is logged only once.
+     */
     private LogEnd reached;
 
-    /** Whether the state is lost, so that nothing is applied until a snapshot has replaced it. */
+    /**
+     * Whether the state machine has lost data that the log can no longer replay. No entries are then applied until a
+     * snapshot has replaced the state.
+     */
     private volatile boolean stateLost;
     /** A downloaded snapshot that cannot be installed until a pending write of the term and vote file is durable. */
     private Optional<SnapshotManifest> undecided = Optional.empty();
-    /** Whether the log on disk is trimmed further than the core knows. */
+    /** Whether the log on disk has been trimmed, but {@code RaftCore} has not been told yet. */
     private boolean trimAhead;
 
     private volatile CoreSnapshot view;
@@ -146,7 +153,10 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicLong trimmedTo = new AtomicLong();
 
-    /** An immutable copy of the core's state, which the event loop publishes for other threads. */
+    /**
+     * An immutable copy of the role, term and indexes in {@code RaftCore}, which the event loop publishes for other
+     * threads.
+     */
     private record CoreSnapshot(
             RaftRole role,
             long term,
@@ -158,7 +168,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             List<RaftStatus.PeerStatus> peers) {}
 
     /**
-     * The wakeup signals of the workers, and the reader pool.
+     * The signals that wake the event loop and each worker thread, and the thread pool that reads the log.
      *
      * @param readers the executor for disk reads, which may reject tasks
      */
@@ -193,7 +203,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         RaftConfig.ElectionTiming timing = config.timing();
         RaftConfig.ReplicationLimits limits = config.limits();
         this.tickNanos = timing.tick().toNanos();
-        // Keep the loop's longest sleep short, so that the Raft core does not mistake it for a process pause.
+        // Limit how long the idle event loop sleeps, because RaftCore treats a long gap between inputs as a pause of
+        // the whole process.
         this.restNanosMax =
                 Math.min(2 * timing.heartbeat().toNanos(), timing.electionMin().toNanos() / 4);
         this.electionMinNanos = timing.electionMin().toNanos();
@@ -220,8 +231,8 @@ final class ReplicaEventLoop implements SteppedWorker {
                         limits.batchBytesMax(),
                         limits.windowBytes(),
                         limits.uncommittedBytesMax(),
-                        // The core's cache can be small, because the tail cache has the same entries and serves older
-                        // reads.
+                        // RaftCore needs to keep only a few entries in memory, because LogTailCache holds the same
+                        // entries and also older ones.
                         Math.min(limits.tailCacheBytes(), limits.windowBytes())),
                 restored,
                 surroundings.random(),
@@ -274,7 +285,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    /** Reports to the core the index from which the local log has no trimmed or corrupt entries (D2). */
+    /**
+     * Reports to {@code RaftCore} the index from which the local log has no trimmed or corrupt entries, and the lowest
+     * index that the state machine still needs to read (D2).
+     */
     private void reportLogRange() {
         long completeFrom = raftLog.firstIndex();
         for (RaftStatus.CorruptRange damage : raftLog.damage()) {
@@ -345,7 +359,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    /** Completes a snapshot installation that a crash interrupted. The store has already adjusted the log. */
+    /**
+     * Completes a snapshot installation that a crash interrupted, by restoring the state machine from the snapshot. The
+     * log was already adjusted to the snapshot when the store was opened.
+     */
     private void finishInstallation() throws IOException {
         if (store.publishedSnapshot().isPresent()) {
             stateMachine.restore(store.snapshotDirectory());
@@ -356,7 +373,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    /** Starts the transport. The workers may be stepped after this call. */
+    /** Starts the network transport to the peers. The event loop and its workers may start running after this call. */
     void begin() {
         transport.start(new TransportListener());
         bulk.checkLog();
@@ -377,7 +394,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    /** Returns the core, which only the thread that runs the event loop may use. */
+    /** Returns the state of the Raft algorithm, which only the thread that runs the event loop may use. */
     RaftCore core() {
         return core;
     }
@@ -433,7 +450,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         drainedUntilNanos = OptionalLong.of(surroundings.nanoClock().getAsLong() + forNanos);
     }
 
-    /** Returns the remaining time for which this replica avoids leadership, or 0. */
+    /**
+     * Returns the remaining nanoseconds for which this replica avoids leadership on an operator's request, or 0 if it
+     * does not.
+     */
     long drainedNanos(long nowNanos) {
         return Math.max(0, drainedUntilNanos.orElse(nowNanos) - nowNanos);
     }
@@ -485,7 +505,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         return reads;
     }
 
-    /** Returns whether there is no space for new entries, in the log or according to the application (R35). */
+    /**
+     * Returns whether there is no space for new entries, because the log or the state machine's disk is full, or the
+     * application has reported that it rejects writes (R35).
+     */
     private boolean isOutOfSpace() {
         return writer.isFull() || rejecting || !stateMachine.hasSpace();
     }
@@ -628,8 +651,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         takeCompletions(now);
         int taken = 0;
         for (RaftLoopEvent input = inbox.poll(); input != null; input = inbox.poll()) {
-            // Report finished disk writes to the core before each input, because a peer's response may otherwise be
-            // processed before the local write that preceded it.
+            // Report finished disk writes to RaftCore before each input. Otherwise a peer's response could be processed
+            // before RaftCore learns of the local write that preceded the request.
             takeCompletions(now);
             inputs.input(input, now);
             step(input, now);
@@ -658,7 +681,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 : Math.max(0, nextTickNanos - surroundings.nanoClock().getAsLong());
     }
 
-    /** Returns how long ticks may be skipped because no timer is due. */
+    /** Returns how long the event loop may sleep if no input arrives, because no Raft timer is due before then. */
     @Override
     public long idleNanos() {
         return Math.min(core.idleNanos(), restNanosMax);
@@ -679,8 +702,8 @@ final class ReplicaEventLoop implements SteppedWorker {
             undecided.ifPresent(this::decideOn);
         }
         long applied = applier.appliedIndex();
-        // Do not report the applied index during a snapshot installation, because it is then beyond the entries that
-        // the core knows.
+        // Do not report the applied index to RaftCore during a snapshot installation. The index may then already be the
+        // snapshot's, which is beyond the entries that RaftCore knows.
         if (applied != appliedIndex && !core.installing()) {
             appliedIndex = applied;
             inputs.applied(applied, now);
@@ -755,7 +778,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             followLog();
         } else if (input instanceof RaftLoopEvent.DamageFound) {
             if (!raftLog.damage().isEmpty()) {
-                // The log has already logged each corrupt range separately.
+                // Log only a summary, because RaftLog has already logged each corrupt range.
                 log.error(
                         "entries are corrupt on this disk: they are not served, and this replica cannot be the"
                                 + " leader until it has fetched them from other replicas; no action is needed replica={} places={}",
@@ -775,8 +798,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         } else if (input instanceof RaftLoopEvent.SnapshotComplete complete) {
             decideOn(complete.manifest());
         } else if (input instanceof RaftLoopEvent.StateRestored restored) {
-            // No append can follow this change of the log: the core stopped accepting entries in an earlier iteration,
-            // so all its writes are already queued.
+            // Adjust the log to the restored snapshot. No append can run after this task: RaftCore stopped accepting
+            // entries when the installation began, so all its writes are already ahead in the writer's queue.
             SnapshotManifest manifest = restored.manifest();
             writer.change(
                     () -> {
@@ -817,9 +840,9 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     /**
-     * Reports log corruption and repairs to the Raft core. The corrupt ranges are read before the terms and
-     * memberships. An entry that is repaired concurrently therefore counts as corrupt until the core has its term and
-     * membership.
+     * Reports log corruption and repairs to {@code RaftCore}. The corrupt ranges are read before the terms and
+     * memberships. If an entry is repaired between the two reads, it is therefore still reported as corrupt, and never
+     * as intact with an outdated term or membership.
      */
     private void followLog() {
         List<LostEntryRange> lost = corruptRanges();
@@ -829,8 +852,9 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     /**
-     * Requests a snapshot if the state machine cannot advance past a corrupt entry that no peer can provide. If that
-     * entry is already applied, a later corrupt entry in the same segment may still block the state machine.
+     * Requests a snapshot if the state machine cannot advance past a corrupt entry that no peer can provide. That entry
+     * is the first of the given range. Even if it is already applied, its segment cannot be repaired, so a later
+     * corrupt entry in the range may still block the state machine.
      */
     private void needSnapshotPast(IndexRange entries) {
         long appliedHere = applier.appliedIndex();
@@ -892,9 +916,13 @@ final class ReplicaEventLoop implements SteppedWorker {
                 self);
     }
 
-    /** Executes the core's effects. Safety depends on the order; see {@link RaftOutput}. */
+    /**
+     * Carries out the work that {@code RaftCore} produced in this iteration, such as disk writes, messages and entries
+     * to apply. Safety depends on the order; see {@link RaftOutput}.
+     */
     private void perform(RaftOutput effects) {
-        // Switch the flush mode first, so that the entry that ends asynchronous flush is itself fsynced.
+        // Apply a changed flush mode before queuing the writes, so that the membership entry that turns off
+        // asynchronous flush is itself fsynced.
         effects.membership().ifPresent(config -> followFlush(config.membership()));
         if (effects.persist().isPresent()) {
             PersistRequest persist = effects.persist().get();
@@ -1021,7 +1049,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         stateMachine.roleChanged(change);
     }
 
-    /** Reads entries for a follower from the tail cache, or from the disk on the reader pool. */
+    /**
+     * Reads entries that a lagging follower needs. They come from the in-memory cache of the newest entries, or
+     * otherwise from the disk on a reader thread.
+     */
     private void serve(RaftOutput.LogRead read) {
         long durable = core.durableIndex();
         long from = read.fromIndex();
@@ -1071,7 +1102,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         List<RaftLoopEvent> late = new ArrayList<>();
         List<CompletableFuture<Long>> openReads;
         List<CompletableFuture<RaftAdminResult>> openRequests;
-        // The lock is needed because the inbox allows only one consumer. Callbacks run outside it (R58).
+        // The lock is needed because several threads may call this method, but the input queue allows only one consumer
+        // at a time. Callbacks run outside the lock (R58).
         synchronized (this) {
             for (RaftLoopEvent input = inbox.poll(); input != null; input = inbox.poll()) {
                 late.add(input);
@@ -1121,7 +1153,8 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     private void stop(String lane, Throwable cause) {
         boolean disk = cause instanceof DiskFailure || cause instanceof IOException;
-        // No diagnostic bundle after a disk failure, because a failed disk is not written to again (R30).
+        // Write diagnostic files unless the cause is a disk failure, because a failed disk must not be written to again
+        // (R30).
         String bundle = disk ? "none" : bundle(lane, cause);
         failure = Optional.of(lane + ": " + cause + (disk ? "" : "; evidence: " + bundle));
         log.error(
@@ -1169,7 +1202,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         String state;
         String lines;
         try {
-            // This may run outside the event loop thread. The values may be inconsistent, but are still useful.
+            // This may read the event loop's state from another thread. The values may then be inconsistent, but are
+            // still useful for diagnostics.
             state = "status " + status() + "\ncore " + core.describe() + "\nwriter persistedSequence="
                     + writer.persistedSequence() + " oldestPendingNanos=" + writer.oldestPendingNanos(now)
                     + "\napplier targetIndex=" + applier.targetIndex() + " appliedIndex=" + applier.appliedIndex()
@@ -1184,7 +1218,10 @@ final class ReplicaEventLoop implements SteppedWorker {
                 .orElse("none");
     }
 
-    /** Steps down and stops the event loop. The {@link #writer} and {@link #applier} can be finished afterwards. */
+    /**
+     * Makes this replica step down if it is the leader, and stops the event loop. The caller can then stop the
+     * {@link #writer} and the {@link #applier}.
+     */
     void leave() {
         closing = true;
         enqueue(new RaftLoopEvent.Close());

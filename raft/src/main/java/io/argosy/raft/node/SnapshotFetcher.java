@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Downloads a snapshot from the leader in chunks, retrying any chunk that is lost or fails its checksum. The complete
- * snapshot is read back and verified against its manifest, and the core then decides whether to install it. Runs on the
- * bulk transfer thread.
+ * snapshot is read back and verified against its manifest (the list of its files and checksums). {@code RaftCore} then
+ * decides whether to install it. Runs on the thread of the {@code BulkTransferWorker}.
  */
 final class SnapshotFetcher {
 
@@ -48,7 +48,7 @@ final class SnapshotFetcher {
         IDLE,
         OPENING,
         RECEIVING,
-        /** The download is complete, and the core, the applier and the log writer are installing the snapshot. */
+        /** The download is complete and verified, and other threads are installing the snapshot. */
         HANDED_OVER
     }
 
@@ -193,8 +193,8 @@ final class SnapshotFetcher {
         try {
             whole.publish(keepsLog);
         } catch (DiskFullException e) {
-            // A full disk is fatal at this point, because the core accepts no entries until the snapshot is installed.
-            // After a restart, the replica continues with its previous state.
+            // A full disk is fatal at this point, because the replica accepts no entries until the snapshot is
+            // installed. After a restart, the replica continues with its previous state.
             throw new IOException("no space to publish a snapshot", e);
         }
     }

@@ -1,12 +1,16 @@
 package io.argosy.raft.node;
 
 /**
- * A worker whose loop is driven from outside, one step at a time. A server runs each worker on its own thread, and the
- * simulator steps the same workers in virtual time. Workers share only queues and increasing counters.
+ * A background worker that has no loop of its own: its owner calls {@code step} repeatedly. A server does that on one
+ * thread per worker, and the simulator does it for all workers on one thread in virtual time. Workers share only queues
+ * and increasing counters.
  */
 interface SteppedWorker {
 
-    /** The result of the final {@link #step}. */
+    /**
+     * The value that {@link #step} returns, instead of a delay, when the worker has stopped and must not be called
+     * again.
+     */
     long ENDED = -1;
 
     /**
@@ -17,12 +21,15 @@ interface SteppedWorker {
      */
     long step();
 
-    /** Returns whether a step is needed before the delay that the last step returned. May be called from any thread. */
+    /**
+     * Returns whether new work has arrived, so that {@code step} should be called now rather than after the delay that
+     * it last returned. May be called from any thread.
+     */
     boolean hasWork();
 
     /**
-     * Returns how long an idle worker may sleep, if that is longer than the delay that the last step returned. Called
-     * by the thread that ran that step.
+     * Returns how long this worker may sleep if no new work arrives. The caller uses the longer of this time and the
+     * delay that {@code step} last returned. Called by the thread that made that call.
      */
     default long idleNanos() {
         return 0;

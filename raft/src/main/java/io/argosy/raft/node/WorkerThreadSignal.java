@@ -15,7 +15,8 @@ final class WorkerThreadSignal implements SteppedWorker.WakeupSignal {
 
     @Override
     public void raise() {
-        // Publish the work before reading the waiter: either this thread sees the waiter, or the waiter sees the work.
+        // The fence orders the caller's enqueuing of work before the read of 'waiter'. Either this thread sees that the
+        // worker is about to park, or the worker sees the new work and does not park.
         VarHandle.fullFence();
         Thread parked = waiter;
         if (parked != null) {
@@ -24,7 +25,10 @@ final class WorkerThreadSignal implements SteppedWorker.WakeupSignal {
         }
     }
 
-    /** Returns whether the worker thread is parked or about to park. Must be called after publishing the work. */
+    /**
+     * Returns whether the worker thread is parked or about to park. Call this only after enqueuing the new work, so
+     * that a worker that is not parked is certain to see that work.
+     */
     boolean isAwaited() {
         VarHandle.fullFence();
         return waiter != null;

@@ -17,9 +17,10 @@ final class Checksums {
     }
 
     /**
-     * Returns the CRC-32C of the segment epoch, the file position and a range of the buffer. The seed binds a record to
-     * its location, so the same bytes fail the check at another position, in a reused file, or inside a message body.
-     * Restores the buffer's position and limit.
+     * Returns the CRC-32C of the segment's epoch (a number that differs for each use of a segment file), the file
+     * position and a range of the buffer. Including the epoch and position binds a record to its location, so the same
+     * bytes fail verification at another position, in a reused file, or inside a message body. Leaves the buffer's
+     * position and limit unchanged.
      */
     int seeded(long epoch, long position, ByteBuffer bytes, int from, int length) {
         crc.reset();

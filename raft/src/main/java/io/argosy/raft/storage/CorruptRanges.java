@@ -19,7 +19,10 @@ final class CorruptRanges {
         damage.replaceAll(d -> d.fromIndex() >= index ? d : new CorruptRange(d.file(), index, d.toIndex(), d.detail()));
     }
 
-    /** Removes the indexes from..to, clipping ranges that extend beyond them. */
+    /**
+     * Removes the log indexes from {@code from} to {@code to}, inclusive, from the list of corrupt ranges. A range that
+     * extends beyond those indexes keeps its other parts.
+     */
     static void remove(List<CorruptRange> damage, long from, long to) {
         for (CorruptRange d : List.copyOf(damage)) {
             if (d.toIndex() >= from && d.fromIndex() <= to) {

@@ -3,8 +3,9 @@ package io.argosy.raft.storage;
 import java.io.IOException;
 
 /**
- * Thrown when the store cannot be opened safely, because its hard state or identity is unreadable (R3) or required
- * files are missing. The replica must not start. An operator must restore the directory or replace the replica.
+ * Thrown when a replica's data directory cannot be opened safely, because the file with its term and vote or its
+ * identity is unreadable (R3), or required files are missing. The replica must not start. An operator must restore the
+ * directory or replace the replica.
  */
 public final class CorruptStoreException extends IOException {
     private static final long serialVersionUID = 1L;

@@ -7,7 +7,10 @@ import java.util.Optional;
 /** The option that opens a file for direct I/O ({@code O_DIRECT}). */
 final class DirectIo {
 
-    /** Empty on a Java runtime without the module {@code jdk.unsupported}. */
+    /**
+     * The open option for direct I/O, or empty on a Java runtime without the module {@code jdk.unsupported}, which
+     * provides it.
+     */
     static final Optional<OpenOption> OPTION = option();
 
     private DirectIo() {}

@@ -15,8 +15,9 @@ import java.util.Optional;
  * reader, which delays log fsyncs and evicts other pages
  * ({@code docs/adr/0008-old-messages-are-read-past-the-page-cache.md}).
  *
- * <p>The decision is made per 16 MiB region. A cached region is read from the page cache. A region that is read more
- * than once has several readers, so further reads use the page cache and populate it.
+ * <p>The choice between direct I/O and the page cache is made for each 16 MiB region of the file. A region that is
+ * already cached is read from the page cache. If an uncached region is read more than once, it has several readers, so
+ * further reads of it go through the page cache and populate it.
  */
 final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
 
@@ -35,7 +36,10 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      */
     static final int READ_BYTES_MIN = 32 << 10;
 
-    /** The alignment of direct reads. File systems with larger blocks fall back to the page cache. */
+    /**
+     * The alignment of direct I/O reads. On a file system with larger blocks, direct reads fail and the page cache is
+     * used instead.
+     */
     private static final int BLOCK_BYTES = 4096;
 
     private static final Path THREAD_IO = Path.of("/proc/thread-self/io");
@@ -57,8 +61,9 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     private final Optional<ReopeningReadChannel> direct;
 
     /**
-     * For each 16 MiB region of the file, the number of bytes left to read before the read method is chosen again. A
-     * positive value selects direct I/O, and a negative value the page cache.
+     * For each 16 MiB region of the file, how many more bytes are read before the choice between direct I/O and the
+     * page cache is made again. The sign holds the current choice: positive for direct I/O, and negative for the page
+     * cache.
      */
     private final Map<Long, Long> budgets = new HashMap<>();
 
@@ -92,8 +97,9 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     }
 
     /**
-     * Returns a probe that reads one byte and checks whether that caused disk I/O. A single isolated read triggers no
-     * readahead. Positions beyond the end of the file count as uncached.
+     * Returns a test of whether a file position is in the page cache. The test reads one byte and checks whether that
+     * caused disk I/O; such an isolated read triggers no readahead. Positions beyond the end of the file count as
+     * uncached.
      */
     static PageCacheProbe pageCacheOf(ReopeningReadChannel file) {
         return position -> {
@@ -103,7 +109,8 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     }
 
     /**
-     * Returns the bytes that this thread has read from disks. Always 0 if unavailable, so everything counts as cached.
+     * Returns the number of bytes that this thread has read from disks, according to Linux's I/O statistics. Returns 0
+     * if those are unavailable, in which case all data appears to be in the page cache.
      */
     private static long bytesFromDisks() throws IOException {
         if (!Files.isReadable(THREAD_IO)) {
@@ -117,8 +124,9 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     }
 
     /**
-     * Returns whether this read should use direct I/O instead of the page cache, and counts its bytes for its 16 MiB
-     * file region. Synchronized because all readers share the counts, so that one page cache check serves all of them.
+     * Returns whether this read should use direct I/O instead of the page cache. The choice is made for each 16 MiB
+     * region of the file, and this read's size is added to the bytes read from its region. Synchronized because all
+     * readers share those counts, so that one page cache check serves all of them.
      */
     synchronized boolean shouldBypass(long position, int bytes) throws IOException {
         if (direct.isEmpty()) {
@@ -127,7 +135,8 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
         long part = position / PART_BYTES;
         long budget = budgets.getOrDefault(part, 0L);
         if (budget == 0) {
-            // Probe the region's last byte, which readahead from the previous region does not reach.
+            // Decide whether this 16 MiB region is cached by testing its last byte. Its first bytes may be cached only
+            // because of readahead from the previous region.
             budget = pageCache.holds((part + 1) * PART_BYTES - 1) ? -PART_BYTES : COLD_BYTES;
         }
         if (budget < 0) {

@@ -12,7 +12,10 @@ import java.nio.file.StandardOpenOption;
 /** A file that is open for writes which bypass the page cache. */
 record DirectIoWriteChannel(FileChannel channel, int blockBytes) implements Closeable {
 
-    /** Smaller blocks are rounded up to this size, so that direct and buffered writes do not share a page. */
+    /**
+     * The minimum alignment of direct writes, which is one memory page. A smaller file system block size is rounded up
+     * to it, so that direct and buffered writes never share a page.
+     */
     private static final int BLOCK_BYTES_MIN = 4096;
 
     /**
@@ -21,9 +24,13 @@ record DirectIoWriteChannel(FileChannel channel, int blockBytes) implements Clos
      */
     private static final int BLOCK_BYTES_MAX = 64 << 10;
 
-    /** Opens an existing file. */
+    /** Opens an existing file for writing with direct I/O. */
     interface Opener {
-        /** @throws IOException if the runtime or the file system has no usable direct I/O */
+        /**
+         * Opens the file for writes that bypass the page cache.
+         *
+         * @throws IOException if the runtime or the file system has no usable direct I/O
+         */
         DirectIoWriteChannel open(Path file) throws IOException;
     }
 

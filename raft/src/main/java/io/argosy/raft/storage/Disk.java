@@ -44,7 +44,8 @@ public interface Disk {
     long usableBytes(Path folder) throws IOException;
 
     /**
-     * Returns the machine's boot ID, or empty if the system has none. Unsynced writes survive while it is unchanged.
+     * Returns the operating system's boot ID, which changes when the machine restarts, or empty if the system has none.
+     * While the ID is unchanged, writes that were not fsynced are still in the page cache.
      */
     Optional<UUID> bootId() throws IOException;
 
@@ -77,11 +78,15 @@ public interface Disk {
             return read(target, position);
         }
 
-        /** Writes all bytes of all buffers at the position, in one gathering write where the platform has it. */
+        /**
+         * Writes the remaining bytes of the first {@code count} buffers at the file position, with a single system call
+         * if the platform supports gathering writes.
+         */
         void write(ByteBuffer[] sources, int count, long position) throws IOException;
 
         /**
-         * Announces an append, and asks whether it should bypass the page cache. The writer calls it once per append.
+         * Returns whether an upcoming append of this size should bypass the page cache. The log writer must call this
+         * once per append, because the calls are used to measure the write rate.
          *
          * @return the block size for {@link #writeDirect}, a power of two; empty if {@link #write} is to be used
          */

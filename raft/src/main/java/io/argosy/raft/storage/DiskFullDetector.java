@@ -11,15 +11,18 @@ import java.util.Optional;
 
 /**
  * Distinguishes a full disk from other I/O errors. Java reports only the localized error text, not the error number, so
- * the expected text is learned by writing to /dev/full. If that does not match, as on other systems or with a quota, a
- * test block is written.
+ * this class learns the text for a full disk by writing to /dev/full. An error may have another text, as on other
+ * systems or with a quota. The text is then compared with the error from writing a test file to the same disk.
  */
 final class DiskFullDetector {
 
     private static final Path FULL_DEVICE = Path.of("/dev/full");
     private static final int BLOCK_BYTES = 4096;
 
-    /** The name of the test file. If the process dies during the test, the next startup deletes it. */
+    /**
+     * The name of the temporary file that is written to test whether the disk is full. If the process dies during the
+     * test, the next startup deletes the file.
+     */
     private static final String TRIAL = "trial" + LogSegment.SUFFIX + AtomicFile.TEMP_SUFFIX;
 
     private final Optional<String> fullText;
@@ -45,7 +48,10 @@ final class DiskFullDetector {
         return text.isPresent() && (text.equals(fullText) || text.equals(failureOfOneMoreBlock(folder)));
     }
 
-    /** Returns the error text if a file can be created but not written to, which indicates a full disk. */
+    /**
+     * Creates a test file in the directory and writes one block to it. Returns the error text if only the write fails,
+     * which indicates a full disk, and otherwise empty.
+     */
     private static Optional<String> failureOfOneMoreBlock(Path folder) {
         Path trial = folder.resolve(TRIAL);
         try {

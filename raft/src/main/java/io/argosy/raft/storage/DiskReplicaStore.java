@@ -72,8 +72,8 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     /**
-     * Like {@link #open}, but without the background thread. The caller, such as the simulator, calls
-     * {@link #maintain}.
+     * Opens the store like {@link #open}, but starts no background maintenance thread. The caller, such as the
+     * simulator, must call {@link #maintain} instead.
      */
     public static DiskReplicaStore openStepped(
             Disk disk, Path folder, RaftConfig.StorageConfig config, Supplier<UUID> uuids) throws IOException {
@@ -115,7 +115,8 @@ public final class DiskReplicaStore implements ReplicaStore {
                             published.get().config())
                     : SegmentedLog.open(files, published);
             if (hardState.unsyncedSince().isPresent() && !disk.bootId().equals(hardState.unsyncedSince())) {
-                // The machine has restarted, so unsynced entries that were acknowledged may be lost (D3).
+                // The machine has restarted while the log was being written without fsync. Record that acknowledged
+                // entries may have been lost (D3).
                 hardState.save(hardState.state().withUnknownEnd());
             }
             if (hardState.unsyncedSince().isPresent()) {
@@ -132,7 +133,10 @@ public final class DiskReplicaStore implements ReplicaStore {
         }
     }
 
-    /** Creates a new store. The identity file is written last, so an interrupted creation is simply repeated. */
+    /**
+     * Creates a new store in the directory. The identity file, which marks the store as existing, is written last, so
+     * an interrupted creation is simply repeated at the next startup.
+     */
     private static DiskReplicaStore create(
             SegmentedLog.LogDirectory files, Closeable lock, UUID storeUuid, boolean attended) throws IOException {
         Disk disk = files.disk();
@@ -214,7 +218,8 @@ public final class DiskReplicaStore implements ReplicaStore {
             if (!allowed) {
                 log.sync();
             }
-            // Without a boot ID, every restart of the replica counts as a restart of the machine.
+            // Store the machine's boot ID while fsync is skipped, so that the next startup can detect a reboot. If the
+            // system has no boot ID, store a placeholder, so that every restart of the replica counts as a reboot.
             hardState.unsyncedSince(allowed ? Optional.of(disk.bootId().orElse(NO_BOOT)) : Optional.empty());
         } catch (IOException e) {
             throw log.fail(e);
@@ -222,8 +227,9 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     /**
-     * Records, on a best-effort basis, that unsynced entries may be lost. After a failed fsync, the page cache may drop
-     * data that never reached the disk, even though the boot ID stays the same.
+     * Records after a write failure, on a best-effort basis, that entries which were acknowledged before their fsync
+     * may be lost. Normally only a reboot loses such entries, but after a failed fsync the page cache may drop data
+     * that never reached the disk.
      */
     private void recordThatMoreMayBeLost() {
         if (hardState.unsyncedSince().isEmpty()) {
@@ -244,8 +250,8 @@ public final class DiskReplicaStore implements ReplicaStore {
     @Override
     public RestoredRaftState restored(long appliedIndex) throws IOException {
         log.markLostUpTo(appliedIndex, "applied by the state machine, but not in the log");
-        // Update the membership backup file only now that the end of the log is known. Until now, the file was needed
-        // for the memberships of lost entries.
+        // Update the file that backs up the newest memberships only now that the end of the log is known. Until now,
+        // its old contents were needed to restore the memberships in corrupt or missing entries.
         log.recordMemberships();
         List<TermStart> terms = log.terms();
         return new RestoredRaftState(
@@ -264,8 +270,8 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     /**
-     * Durably sets a new recovery epoch after a forced recovery. Replicas of an older epoch can no longer communicate
-     * with this one. Only for offline use.
+     * Durably sets a higher recovery epoch, which counts the group's forced recoveries from a lost majority. Replicas
+     * with an older epoch can no longer communicate with this one. Must be called only while the replica is stopped.
      */
     public void beginEpoch(long recoveryEpoch) throws IOException {
         if (recoveryEpoch <= identity.recoveryEpoch()) {
@@ -302,7 +308,10 @@ public final class DiskReplicaStore implements ReplicaStore {
         finishAdoption();
     }
 
-    /** Writes entry 1 from the membership in the identity file if the log is still empty, also after a crash. */
+    /**
+     * Completes joining a group, by writing the initial membership from the identity file to the log as entry 1 if the
+     * log is still empty. Also called at startup, in case a crash interrupted the join.
+     */
     private void finishAdoption() throws IOException {
         if (identity.adoption().isEmpty() || log.lastIndex() > 0) {
             return;
@@ -402,9 +411,9 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     /**
-     * Runs one step of the background thread's work: records how far the log is durable, preallocates one chunk of the
-     * active segment, and shrinks a trimmed segment file that is not needed for reuse. Must not run concurrently with
-     * writes.
+     * Runs one round of the maintenance that a background thread normally does. It records how far the log is durable,
+     * preallocates one chunk of the active segment, and shrinks a trimmed segment file that is not needed for reuse.
+     * Must not run concurrently with writes.
      */
     public void maintain() throws IOException {
         if (!log.markSaved()) {

@@ -5,14 +5,15 @@ import java.util.Optional;
 
 /**
  * A checkpoint of how far the log is known to be durable. It is stored outside the segments, so that recovery can tell
- * corruption from a torn write. It covers one segment, identified by its random epoch, up to a position, and all older
- * segments from {@code firstIndex} on.
+ * corruption (before the checkpoint) from a torn write (after it). The checkpoint is a file position in one segment,
+ * which is identified by the random number in its header (its epoch). All older segments from {@code firstIndex} on are
+ * durable too.
  *
- * @param firstIndex the lowest index that must exist
- * @param segmentIndex the first index of that segment
- * @param cuts the truncations in that segment
- * @param doubtFrom the first index of the corrupt entries, up to {@code doubtTo}, that may be torn writes although the
- *     checkpoint covers them; 0 if there are none
+ * @param firstIndex the lowest log index that must exist
+ * @param segmentIndex the first index of the segment that contains the checkpoint
+ * @param cuts a summary of the log truncations recorded in that segment
+ * @param doubtFrom the first index of a range of corrupt entries, ending at {@code doubtTo}, that may be torn writes
+ *     even though they precede the checkpoint; 0 if there is no such range
  */
 record DurableLogEndMark(
         long firstIndex,

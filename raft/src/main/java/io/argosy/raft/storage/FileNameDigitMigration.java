@@ -25,9 +25,11 @@ public final class FileNameDigitMigration {
     private FileNameDigitMigration() {}
 
     /**
-     * Renames the affected files. Must run before anything reads the directory, and can be repeated after a crash.
+     * Renames the files whose names contain non-ASCII digits to use ASCII digits. Must run before anything reads the
+     * directory, and can be repeated after a crash.
      *
-     * @throws CorruptStoreException if a segment exists under both names, because only one of them belongs to the log
+     * @throws CorruptStoreException if a segment exists under both forms of its name, because only one of the two files
+     *     belongs to the log
      */
     public static void restore(Disk disk, Path folder) throws IOException {
         List<String> names = disk.list(folder);
@@ -46,7 +48,7 @@ public final class FileNameDigitMigration {
                         + " exists twice, once with non-ASCII digits in its name: move the older file out of the"
                         + " directory, then start again");
             } else {
-                disk.delete(from); // These files can be rebuilt from the log.
+                disk.delete(from); // Drop the duplicate: files other than segments can be rebuilt from the log.
             }
             changed = true;
         }

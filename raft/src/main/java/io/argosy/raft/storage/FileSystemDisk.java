@@ -37,7 +37,8 @@ public final class FileSystemDisk implements Disk {
     static final int DIRECT_BYTES_MIN = 128 << 10;
 
     /**
-     * The maximum size of one heap-buffer or direct I/O read. Each reading thread keeps a direct buffer of this size.
+     * The maximum size of one read into a heap buffer or with direct I/O. Such reads are copied through an off-heap
+     * buffer of this size, which each reading thread keeps.
      */
     private static final int READ_BYTES_MAX = 1 << 20;
 
@@ -68,8 +69,8 @@ public final class FileSystemDisk implements Disk {
     }
 
     /**
-     * Returns whether an operation failed because the disk or quota is full. For files not accessed through a
-     * {@link Disk}.
+     * Returns whether an operation failed because the disk or quota is full. Intended for code that accesses files
+     * directly rather than through a {@link Disk}.
      *
      * @param folder the directory in which the operation failed
      */
@@ -159,7 +160,8 @@ public final class FileSystemDisk implements Disk {
                 return channel;
             }
         } catch (OverlappingFileLockException e) {
-            // This process already holds the lock. Report it below in the same way.
+            // Another store in this process holds the directory's lock. Fall through to the same error as for another
+            // process.
         } catch (IOException e) {
             channel.close();
             throw new IOException("cannot lock " + file, e);
@@ -214,7 +216,10 @@ public final class FileSystemDisk implements Disk {
         /** Whether direct I/O is unavailable or has failed for this file. Writer thread only. */
         private boolean bufferedOnly;
 
-        /** The file size as known to this handle; another handle may have extended the file. Writer thread only. */
+        /**
+         * The file size as last seen through this object. The real size may be larger if the file is also open
+         * elsewhere. Accessed only by the writing thread.
+         */
         private long knownBytes;
         /** Whether the size changed since the last fsync, so that metadata must be synced too. Writer thread only. */
         private boolean resized = true;
@@ -262,7 +267,8 @@ public final class FileSystemDisk implements Disk {
         }
 
         /**
-         * Returns the direct I/O reader, creating it on first use. Synchronized so that none is created after close.
+         * Returns the reader that bypasses the page cache, creating it on first use. Synchronized so that no reader is
+         * created after this file is closed.
          */
         private synchronized DirectIoFileReader cold() throws IOException {
             if (closed) {
@@ -323,7 +329,9 @@ public final class FileSystemDisk implements Disk {
             return direct.isPresent() ? direct.get() : openDirect();
         }
 
-        /** Opens the channel for direct writes. Synchronized so that none is opened after close. */
+        /**
+         * Opens the channel for direct I/O writes. Synchronized so that no channel is opened after this file is closed.
+         */
         private synchronized DirectIoWriteChannel openDirect() throws IOException {
             if (closed) {
                 throw new ClosedChannelException();
@@ -333,9 +341,9 @@ public final class FileSystemDisk implements Disk {
         }
 
         /**
-         * Writes with direct I/O, and repeats a failed write through the page cache. Some file systems accept the
-         * option but reject the write, which Java cannot distinguish from an I/O error. A full or broken disk then
-         * fails the repeated write or the next fsync.
+         * Writes with direct I/O, and repeats the write through the page cache if that fails. Some file systems allow
+         * opening a file for direct I/O but reject the writes, which Java cannot distinguish from an I/O error. If the
+         * disk is really full or broken, the repeated write or the next fsync fails too.
          */
         @Override
         public void writeDirect(ByteBuffer blocks, long position) throws IOException {
@@ -367,7 +375,8 @@ public final class FileSystemDisk implements Disk {
             try {
                 writes.force(resized);
             } catch (IOException e) {
-                // Never a DiskFullException, because the disk contents are unknown after a failed fsync (R30).
+                // Never report a failed fsync as a retryable DiskFullException, because the file's contents on disk are
+                // unknown afterwards (R30).
                 throw new IOException("force " + file + ": " + e, e);
             }
             resized = false;

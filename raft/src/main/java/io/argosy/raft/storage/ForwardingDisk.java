@@ -69,8 +69,9 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     /**
-     * A file that delegates every call. Direct writes are routed to {@link #write}, so that a subclass sees every
-     * write. A subclass that wants direct I/O overrides {@link #writeDirect} to call {@link #forwardDirect}.
+     * A file that delegates every call to another file. Direct I/O writes are turned into calls of {@link #write}, so
+     * that a subclass that overrides that method sees every write. A subclass that wants direct I/O overrides
+     * {@link #writeDirect} to call {@link #forwardDirect}.
      */
     protected abstract static class ForwardingFile implements DiskFile {
 

@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The file that stores the term and vote, in two copies. Each save writes one copy after the other. A crash therefore
- * leaves at least one intact, and later corruption of one copy never brings back an older vote. Thread-safe, because
- * any thread may record a write failure in this file while the log writer is saving a vote.
+ * The file that stores a replica's term and vote, in two copies. Each save writes both copies, one after the other. A
+ * crash therefore leaves at least one copy intact, and later corruption of one copy never brings back an older vote.
+ * Thread-safe, because any thread may record a log write failure in this file while the log writer is saving a vote.
  */
 final class HardStateFile implements Closeable {
 
@@ -26,8 +26,8 @@ final class HardStateFile implements Closeable {
     private final TwoSlotFile file;
     private HardState state;
     /**
-     * The machine's boot ID, stored while the log is written without fsync. A different boot ID at startup shows that
-     * unsynced entries may be lost.
+     * The machine's boot ID, which is stored while log entries are acknowledged before fsync, and is otherwise empty. A
+     * different boot ID at startup shows that the machine has rebooted, so those entries may be lost.
      */
     private Optional<UUID> unsyncedSince;
 
@@ -48,9 +48,10 @@ final class HardStateFile implements Closeable {
     }
 
     /**
-     * Opens the file and fsyncs its contents.
+     * Opens the file with the term and vote, and fsyncs its contents.
      *
-     * @throws CorruptStoreException if neither slot is readable, because a forgotten vote could elect two leaders (R3)
+     * @throws CorruptStoreException if both copies in the file are unreadable, because a replica that has forgotten its
+     *     vote could vote twice and elect two leaders (R3)
      */
     static HardStateFile open(Disk disk, Path folder) throws IOException {
         Path path = folder.resolve(NAME);
@@ -68,7 +69,8 @@ final class HardStateFile implements Closeable {
                             + " start. Restore the directory, or remove the replica from its group and add it again empty.");
         }
         HardStateFile result = new HardStateFile(file, state.get());
-        // Rewrite the state, which may be only in the page cache if its fsync failed or never ran (R1, R30).
+        // Write and fsync the term and vote again. The values just read may exist only in the page cache, if the
+        // previous process's fsync failed or never ran (R1, R30).
         result.write(state.get().state);
         return result;
     }
@@ -93,12 +95,18 @@ final class HardStateFile implements Closeable {
         return state;
     }
 
-    /** Returns the boot ID under which the log may have unsynced writes, or empty if everything is synced. */
+    /**
+     * Returns the machine's boot ID at the time when the log began to be written without fsync, or empty if all log
+     * writes are fsynced.
+     */
     synchronized Optional<UUID> unsyncedSince() {
         return unsyncedSince;
     }
 
-    /** Durably stores or clears the boot ID for unsynced writes. */
+    /**
+     * Durably stores the machine's boot ID before the log is written without fsync, or clears it once the log is
+     * fsynced. The next startup uses it to detect a reboot, which may have lost unsynced entries.
+     */
     synchronized void unsyncedSince(Optional<UUID> boot) throws IOException {
         unsyncedSince = boot;
         write(state);

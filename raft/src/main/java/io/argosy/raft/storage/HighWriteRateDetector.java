@@ -29,7 +29,10 @@ public final class HighWriteRateDetector {
         this.highUntilNanos = windowStartNanos;
     }
 
-    /** Counts bytes as written now, and returns whether the rate is high. */
+    /**
+     * Records that this many bytes are being written now, and returns whether the write rate is, or recently was, at
+     * least 64 MiB/s.
+     */
     public synchronized boolean isHighAfter(long bytes) {
         long nowNanos = nanoClock.getAsLong();
         if (nowNanos - windowStartNanos >= WINDOW_NANOS) {

@@ -9,8 +9,8 @@ import java.util.Optional;
 
 /**
  * The files of a snapshot being downloaded. They are written in order, so a file number and offset are enough to resume
- * after a broken connection. The snapshot becomes valid when its manifest is atomically renamed into place (R24), and
- * files without a manifest are deleted at the next startup. Not thread-safe.
+ * after a broken connection. The snapshot becomes valid when its manifest (the list of its files and checksums) is
+ * atomically renamed into place (R24). Files without a manifest are deleted at the next startup. Not thread-safe.
  */
 public final class IncomingSnapshot implements Closeable {
 
@@ -72,7 +72,10 @@ public final class IncomingSnapshot implements Closeable {
         return Optional.empty();
     }
 
-    /** Deletes the manifest and then the files, because files without a manifest are ignored. */
+    /**
+     * Deletes a downloaded snapshot. The manifest is deleted first, so that a crash cannot leave a partial snapshot
+     * that looks valid: files without a manifest are ignored.
+     */
     static void discard(Disk disk, Path dataFolder) throws IOException {
         Path manifest = dataFolder.resolve(MANIFEST);
         if (disk.exists(manifest)) {
@@ -214,7 +217,10 @@ public final class IncomingSnapshot implements Closeable {
         return folder().resolve(file.name());
     }
 
-    /** Closes the open file. {@link ReplicaStore#discardSnapshot()} deletes the files. */
+    /**
+     * Closes the snapshot file that is currently being written, if any. The downloaded files stay on disk until
+     * {@link ReplicaStore#discardSnapshot()} deletes them.
+     */
     @Override
     public void close() throws IOException {
         if (open.isPresent()) {

@@ -10,15 +10,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the corruption in a log: which entries are unreadable, whether their terms are known, and which segments have
- * a corrupt header copy or record trailer. The lists are copy-on-write. Updates are synchronized, because readers
- * report corruption while the writer clears it.
+ * corruption only in redundant metadata (a copy of the header, or a record trailer). The lists are copy-on-write.
+ * Updates are synchronized, because reader threads report corruption while the writer thread clears it.
  */
 final class LogCorruptionTracker {
 
     private static final Logger log = LoggerFactory.getLogger(LogCorruptionTracker.class);
 
     private volatile List<CorruptRange> damage;
-    /** The corrupt ranges whose terms are still known for certain. A truncation removes them. */
+    /**
+     * The ranges of corrupt entries whose Raft terms are still known for certain. A range is removed when the log is
+     * truncated there.
+     */
     private volatile List<CorruptRange> termsKnown;
     /**
      * The corrupt ranges that may be torn writes, because there is no evidence that they were ever fsynced. This list
@@ -26,7 +29,10 @@ final class LogCorruptionTracker {
      */
     private volatile List<CorruptRange> doubtful;
 
-    /** Sealed segments with a corrupt header copy or record trailer. They are rewritten like other corrupt segments. */
+    /**
+     * The sealed segments whose entries are intact, but whose redundant metadata (a copy of the header, or a record
+     * trailer) is corrupt. They are rewritten like segments with corrupt entries.
+     */
     private volatile List<LogSegment> degraded = List.of();
 
     LogCorruptionTracker(LogRecovery.RecoveredLog found) {
@@ -43,7 +49,10 @@ final class LogCorruptionTracker {
         return damage.stream().anyMatch(d -> d.toIndex() >= segment.firstIndex() && d.fromIndex() <= segment.lastIndex);
     }
 
-    /** Returns whether the term is known for an entry that the log has or had. */
+    /**
+     * Returns whether the term of the entry at this index is known. It is unknown only for a corrupt entry whose term
+     * could not be recovered.
+     */
     boolean termKnown(long index) {
         return !CorruptRanges.covers(damage, index) || CorruptRanges.covers(termsKnown, index);
     }
@@ -53,8 +62,8 @@ final class LogCorruptionTracker {
     }
 
     /**
-     * Returns whether startup recovery classified any entry in the range as a possible torn write. Entries that have
-     * since been repaired can also count.
+     * Returns whether startup recovery found a corrupt entry in the range that may be a torn write. The result may
+     * still be true after that entry has been repaired.
      */
     boolean hasDoubt(long from, long to) {
         return CorruptRanges.covers(doubtful, from, to);
@@ -96,7 +105,10 @@ final class LogCorruptionTracker {
         }
     }
 
-    /** Clears the corruption at and after a truncation, because it does not apply to the replacement entries. */
+    /**
+     * Forgets the corruption at and after the index at which the log was truncated, because new entries will take those
+     * indexes.
+     */
     synchronized void forgetFrom(long index) {
         damage = edited(damage, list -> CorruptRanges.cutFrom(list, index));
         termsKnown = edited(termsKnown, list -> CorruptRanges.cutFrom(list, index));

@@ -17,16 +17,16 @@ final class LogMaintenanceThread implements Runnable {
     private static final Logger log = LoggerFactory.getLogger(LogMaintenanceThread.class);
 
     /**
-     * The delay between the first fsync after an idle period and saving the log's durable end position
-     * ({@link DurableLogEndMark}).
+     * How long this thread waits, after an fsync of the log wakes it from idleness, before it records how far the log
+     * is durable ({@link DurableLogEndMark}).
      */
     private static final int LAG_MILLIS = 5;
 
     /**
-     * The interval between rounds of background work while the log writer is busy. Each round fsyncs the log's durable
-     * end position and at most one chunk of preallocated zeros (10 MiB/s). A shorter interval competes with the
-     * writer's fsyncs. Measured: 5 ms raised the p50 of a 4 KiB fsync by a third, and 20 ms raised the p99 of a send by
-     * a third with three replicas on one disk.
+     * The interval between rounds of background work while the log is being written. Each round records how far the log
+     * is durable and preallocates at most one chunk of zeros (10 MiB/s), and fsyncs both. With a shorter interval,
+     * those fsyncs slow down the log writer's. In measurements, 5 ms raised the p50 of a 4 KiB fsync by a third, and 20
+     * ms raised the p99 of a send by a third with three replicas on one disk.
      */
     private static final int TURN_MILLIS = 100;
 
@@ -48,7 +48,10 @@ final class LogMaintenanceThread implements Runnable {
         return keeper;
     }
 
-    /** Called on the writer thread after an fsync. Wakes the background thread only if it is parked indefinitely. */
+    /**
+     * Called on the log writer thread after an fsync. Wakes the maintenance thread if it is idle. If that thread is
+     * only pausing between rounds of work, it is left to wake on its own.
+     */
     private void synced() {
         if (idle) {
             LockSupport.unpark(thread);

@@ -19,8 +19,8 @@ final class LogRecovery {
     private static final Logger log = LoggerFactory.getLogger(LogRecovery.class);
 
     /**
-     * The number of bytes before the log's recorded durable end that are fully verified at startup. Of older records,
-     * only the headers are read.
+     * How many bytes of the log are fully verified at startup, counted back from the position that was last recorded as
+     * durable. For older records, only the headers are read.
      */
     private static final long CHECKED_BYTES = 64L << 20;
 
@@ -41,15 +41,15 @@ final class LogRecovery {
     private long nextIndex;
     private boolean writable;
     /**
-     * The description of the last readable segment, including its truncations, for the header of a new segment that
-     * follows it.
+     * A summary of the last readable segment recovered so far. If recovery has to start a new segment, the summary goes
+     * into that segment's header to link it to its predecessor.
      */
     private SegmentHeader.PreviousSegment last = SegmentHeader.PreviousSegment.NONE;
 
     /**
-     * Creates a recovery for the given directory.
+     * Prepares to recover the log in the given directory.
      *
-     * @param recorded the newest memberships from the membership file; empty if that file is unreadable
+     * @param recorded the newest memberships from the file that backs them up; empty if that file is unreadable
      */
     LogRecovery(
             SegmentedLog.LogDirectory files,
@@ -81,8 +81,8 @@ final class LogRecovery {
         if (files.disk().exists(path)) {
             TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, DurableLogEndMark.MAGIC, TwoSlotFile.SLOT_BYTES);
             if (tail.value().isPresent()) {
-                // Fsync the record of the log's durable end, because recovery deletes segments based on it, and it may
-                // be only in the page cache.
+                // Write and fsync the checkpoint of how far the log is durable. The value just read may exist only in
+                // the page cache, and recovery deletes segments based on it.
                 tail.save(tail.value().get());
                 return tail;
             }
@@ -159,7 +159,8 @@ final class LogRecovery {
                 cleaned = true;
                 continue;
             }
-            // Close each file again, because there may be more segments than the file descriptor limit.
+            // Close each segment file after reading its header, because there may be more segments than the file
+            // descriptor limit.
             try (Disk.DiskFile file = disk.open(folder.resolve(names.get(i)), false)) {
                 Optional<SegmentHeader> header = SegmentHeader.read(file).filter(h -> h.firstIndex() == first);
                 if (rewrite.isPresent() && header.isPresent()) {
@@ -178,7 +179,10 @@ final class LogRecovery {
         return result;
     }
 
-    /** Recovers one segment. Returns true if it ends with a truncation that removed all later segments. */
+    /**
+     * Recovers the segment at the given position in the list. Returns true if the segment ends with a record of a log
+     * truncation that invalidates all later segments.
+     */
     private boolean take(List<SegmentFile> all, int at) throws IOException {
         SegmentFile candidate = all.get(at);
         Optional<SegmentFile> next = at + 1 < all.size() ? Optional.of(all.get(at + 1)) : Optional.empty();
@@ -203,8 +207,8 @@ final class LogRecovery {
         }
         SegmentHeader header = candidate.header().get();
         prevTerm(header);
-        // Take the membership from the segment header if the log entry that contained it is unreadable, because the
-        // replica must know its peers to repair the log.
+        // A segment header repeats the membership that was in effect at its start. Use that copy if the log entry with
+        // the membership is trimmed or corrupt, because the replica must know its peers to repair the log.
         header.config()
                 .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isOutdated(c))
                 .ifPresent(configs::add);
@@ -218,12 +222,18 @@ final class LogRecovery {
         return takeScanned(candidate, next);
     }
 
-    /** Returns whether the entry is trimmed or corrupt, so that any membership in it must come from another source. */
+    /**
+     * Returns whether the entry at this index is trimmed or corrupt. If it held a membership, that membership must be
+     * read from a segment header or the backup file instead.
+     */
     private boolean isLost(long index) {
         return index < firstIndex || CorruptRanges.covers(damage, index);
     }
 
-    /** Returns whether a header's membership is obsolete, because its entry was later truncated or never committed. */
+    /**
+     * Returns whether the membership copied into a segment header is obsolete, because its log entry was later
+     * truncated or never committed. This is detected by comparing it with the backup of the newest memberships.
+     */
     private boolean isOutdated(IndexedMembership config) {
         List<IndexedMembership> newest = recorded.orElse(List.of());
         return !newest.isEmpty() && config.index() > newest.get(0).index() && !newest.contains(config);
@@ -345,8 +355,9 @@ final class LogRecovery {
         termsKnown.addAll(scan.termsKnown);
         doubtful.addAll(scan.doubtful);
         nextIndex = scan.lastIndex() + 1;
-        // A truncation at the end of this segment invalidates the next segment if that segment is older. This is the
-        // case if its header counts fewer truncations for this segment than the scan found.
+        // If this segment ends with a truncation record, the next segment may be a leftover from before that
+        // truncation. The next segment's header stores how many truncations this segment had when the next one was
+        // created, so a lower count than the scan found identifies a leftover.
         boolean truncated = scan.endsWithTruncation()
                 && next.flatMap(SegmentFile::header)
                         .map(h -> h.before().epoch() == header.epoch()
@@ -358,8 +369,8 @@ final class LogRecovery {
         }
         if (next.isEmpty() || truncated) {
             writable = true;
-            // Cut off zeros, a torn write or old contents of a reused file, so that they are never taken for records
-            // later.
+            // Cut off whatever follows the last valid record, so that it is never mistaken for records later. It can be
+            // preallocated zeros, a torn write, or the old contents of a reused file.
             if (sizeBytes > scan.position()) {
                 log.info(
                         "truncated data after the end of the log file={} position={} lastIndex={} bytes={}",
@@ -369,8 +380,9 @@ final class LogRecovery {
                         sizeBytes - scan.position());
                 file.truncate(scan.position());
             }
-            // Rewrite the tail so that it is really durable. It may be only in the page cache: the previous process may
-            // have died before its fsync, or a failed fsync may have marked unwritten pages as clean.
+            // Rewrite and fsync the records that are not yet proven to be durable, because they may exist only in the
+            // page cache. The previous process may have died before its fsync, or a failed fsync may have marked
+            // unwritten pages as clean.
             SegmentDurabilityRewriter.run(
                     disk,
                     folder,
@@ -392,8 +404,9 @@ final class LogRecovery {
     }
 
     /**
-     * Deletes the segments that a truncation removed. The log's new durable end ({@link DurableLogEndMark}) must be saved
-     * first, because the old one may refer to those segments.
+     * Deletes the segment files that an interrupted log truncation left behind. The caller must first save a new
+     * checkpoint of how far the log is durable ({@link DurableLogEndMark}), because the old checkpoint may refer to
+     * those segments.
      */
     void discardLeftovers() throws IOException {
         // Delete from the end and fsync each deletion, so that a crash leaves no gap after the truncated segment.
@@ -406,7 +419,10 @@ final class LogRecovery {
         }
     }
 
-    /** Reports corruption if the segment that should contain the log's recorded durable end is missing. */
+    /**
+     * Records entries as lost if the checkpoint of how far the log is durable points into a segment file that no longer
+     * exists.
+     */
     private void checkMark() {
         if (mark.isEmpty()) {
             return;
@@ -440,7 +456,10 @@ final class LogRecovery {
         configs.retainAll(configsFrom(firstIndex, configs));
     }
 
-    /** Creates a new active segment, because the last file cannot be appended to. */
+    /**
+     * Creates a new segment for future appends. Needed when the log's last segment file is missing, unreadable or too
+     * short, and so cannot be appended to.
+     */
     private void startAfterGap() throws IOException {
         long term = terms.isEmpty() ? 0 : terms.get(terms.size() - 1).term();
         if (mark.isPresent() && mark.get().lastIndex() == nextIndex - 1) {

@@ -22,10 +22,13 @@ record LogRepairPlanner(
         LogCorruptionTracker losses) {
 
     /**
-     * Returns the index ranges that must be rewritten. Ranges with corrupt or missing entries come first, oldest first.
-     * Each covers one segment and any missing entries after it, or a gap between segments. Then come segments whose
-     * entries are intact, but which have a corrupt header copy or record trailer, or a header with the wrong previous
-     * term or membership.
+     * Returns the index ranges of the segments that must be rewritten, in two groups.
+     *
+     * <p>The first group has the ranges with corrupt or missing entries, oldest first. Each range is either one segment
+     * with any missing entries that follow it, or a gap between segments.
+     *
+     * <p>The second group has the segments whose entries are intact but whose metadata is not. Either a header copy or
+     * record trailer is corrupt, or the header states a wrong preceding term or membership.
      */
     List<IndexRange> patchRanges() {
         List<IndexRange> ranges = new ArrayList<>();
@@ -51,7 +54,10 @@ record LogRepairPlanner(
         return ranges;
     }
 
-    /** Returns the range to rewrite for an index, or empty for the active segment, which must be sealed first. */
+    /**
+     * Returns the index range of the segment, or the gap between segments, that must be rewritten to repair the given
+     * entry. Returns empty if the entry is in the active segment, which cannot be rewritten until it is sealed.
+     */
     private Optional<IndexRange> patchRangeOf(long index) {
         if (index < segments.get(0).firstIndex()) {
             return Optional.of(new IndexRange(firstIndex, segments.get(0).firstIndex() - 1));
@@ -66,8 +72,9 @@ record LogRepairPlanner(
     }
 
     /**
-     * Returns whether the segment's header states the wrong previous term or membership. Both values are guessed when a
-     * segment is created after missing entries, and repairing those entries can show that the guess was wrong.
+     * Returns whether the segment's header is wrong about the term or the membership in effect just before the segment.
+     * Both values are guessed when a segment is created after missing entries, and repairing those entries can show
+     * that the guess was wrong.
      */
     boolean hasWrongHeader(LogSegment segment) {
         long before = segment.firstIndex() - 1;
@@ -76,9 +83,10 @@ record LogRepairPlanner(
     }
 
     /**
-     * Returns whether the previous term and membership in the segment's header may be guesses. They are guessed when a
-     * segment is created after the entries before it, and their terms, were lost. If the segment is older than the
-     * loss, its header describes a previous segment that is now missing or shorter.
+     * Returns whether the segment's header may contain only guesses for the term and membership in effect just before
+     * the segment. That is the case if the segment was created after the preceding entries, and their terms, had been
+     * lost. A segment that is older than the loss has a reliable header. It is recognized by its header referring to a
+     * preceding segment that is now missing or shorter.
      */
     boolean mayHaveWrongHeader(Optional<LogSegment> inFront, LogSegment segment) {
         SegmentHeader header = segment.header;
@@ -95,8 +103,8 @@ record LogRepairPlanner(
     }
 
     /**
-     * Returns whether the segment's header states the wrong membership. A header without a membership is valid, because
-     * an older segment that was fetched from a peer may have none.
+     * Returns whether the segment's header states a membership other than the one in effect just before the segment. A
+     * segment that was rebuilt with entries from a peer may state no membership at all, which is not an error.
      */
     private boolean namesAnotherMembership(SegmentHeader header) {
         boolean namesNone = header.isReplacement() && header.config().isEmpty();

@@ -26,12 +26,15 @@ final class LogSegment {
     volatile long endPosition;
     /** The highest index in the segment. Updated by the writer thread. */
     volatile long lastIndex;
-    /** The checksum of the last record header. Writer thread only. */
+    /**
+     * The checksum of the header of this segment's last record. The next record stores it, which chains the records
+     * together. Accessed only by the log writer thread.
+     */
     int chain;
 
     /**
-     * The number of truncation records in this segment and the lowest index that they removed. Updated by the writer
-     * thread.
+     * A summary of the log truncations recorded in this segment: their number, and the lowest index that they removed.
+     * Updated by the log writer thread.
      */
     volatile SegmentRecordHeader.TruncationSummary cuts = SegmentRecordHeader.TruncationSummary.NONE;
 
@@ -41,16 +44,25 @@ final class LogSegment {
      */
     private static final int LOG = 1 << 24;
 
-    /** The reference count: the current users, plus {@link #LOG} until the log drops the segment. */
+    /**
+     * The reference count: the number of threads using the segment, plus the large constant {@link #LOG} for as long as
+     * the segment is part of the log.
+     */
     private final AtomicInteger users = new AtomicInteger(LOG);
 
-    /** The value of the reference count while the file is being opened or closed. */
+    /** The special value of the reference count that locks the segment while one thread opens or closes its file. */
     private static final int BUSY = -1;
 
-    /** The open file, or null. Only the thread that set {@link #BUSY} replaces it. */
+    /**
+     * The open segment file, or null while it is closed. It is replaced only by the thread that has locked the segment
+     * by setting the reference count to {@link #BUSY}.
+     */
     private volatile Disk.@Nullable DiskFile file;
 
-    /** The logical time of the last read, as counted by {@link OpenSegmentLimiter}. */
+    /**
+     * A counter value that orders segments by their last use, so that {@link OpenSegmentLimiter} can close the least
+     * recently used files.
+     */
     volatile long usedAt = OpenSegmentLimiter.NEVER;
 
     /** Creates a segment whose file is opened when it is first acquired. */
@@ -81,7 +93,10 @@ final class LogSegment {
         return header.firstIndex();
     }
 
-    /** Returns the description of this segment for the next segment's header. */
+    /**
+     * Returns the summary of this segment that is stored in the next segment's header, so that recovery can verify that
+     * the two belong together.
+     */
     SegmentHeader.PreviousSegment asPredecessor() {
         return new SegmentHeader.PreviousSegment(header.epoch(), chain, cuts);
     }
@@ -94,7 +109,9 @@ final class LogSegment {
         return name(firstIndex()) + INDEX_SUFFIX;
     }
 
-    /** Returns the open file. The segment must be acquired. */
+    /**
+     * Returns the open segment file. The caller must hold a reference from {@code acquire}, which keeps the file open.
+     */
     Disk.DiskFile file() {
         Disk.DiskFile current = file;
         if (current == null) {
@@ -146,7 +163,10 @@ final class LogSegment {
         }
     }
 
-    /** Closes the file until the segment is acquired again. Does nothing if the segment is in use. */
+    /**
+     * Closes the segment's file to free its descriptors, unless a thread is using the segment. The next
+     * {@code acquire} reopens the file.
+     */
     void closeIfIdle() throws IOException {
         if (!users.compareAndSet(LOG, BUSY)) {
             return;
@@ -176,7 +196,10 @@ final class LogSegment {
         leave(1);
     }
 
-    /** Releases the log's own reference. */
+    /**
+     * Releases the reference that the log holds for as long as this segment is part of it. The file is closed once all
+     * readers have released their references too.
+     */
     void drop() throws IOException {
         leave(LOG);
     }

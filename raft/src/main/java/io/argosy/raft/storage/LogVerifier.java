@@ -6,16 +6,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One verification pass over all segments, in steps so that the caller can throttle it. Corrupt entries are reported in
- * {@link RaftLog#damage()}. Segments in which only a header copy or record trailer is corrupt are reported in
- * {@link RaftLog#patchRanges()}. Not thread-safe.
+ * One pass that verifies the checksums of all log segments, in steps so that the caller can throttle it. Corrupt
+ * entries are reported in {@link RaftLog#damage()}. Segments in which only redundant metadata (a header copy or record
+ * trailer) is corrupt are reported in {@link RaftLog#patchRanges()}. Not thread-safe.
  */
 public final class LogVerifier {
 
     private final SegmentedLog log;
     private final long totalBytes;
     private long doneBytes;
-    /** The first index of the last verified segment. */
+    /**
+     * The first log index of the segment that was verified most recently. Verification continues with the segment after
+     * it.
+     */
     private long readFirstIndex;
 
     private boolean done;
@@ -27,7 +30,7 @@ public final class LogVerifier {
         this.totalBytes = log.sizeBytes();
     }
 
-    /** Returns the size of the log at the start of the check. */
+    /** Returns the size that the log had when this verification started. */
     public long totalBytes() {
         return totalBytes;
     }
@@ -47,9 +50,9 @@ public final class LogVerifier {
     }
 
     /**
-     * Verifies at least one more record.
+     * Verifies the next records of the log: about {@code bytesMax} bytes, and at least one record.
      *
-     * @return the number of bytes read, which is 0 only when the check is done
+     * @return the number of bytes read, which is 0 only when the whole log has been verified
      */
     public long step(int bytesMax) throws IOException {
         if (done) {
@@ -66,7 +69,8 @@ public final class LogVerifier {
         long read = checking.step(bytesMax);
         doneBytes += read;
         if (checking.isDone()) {
-            // A segment that was truncated during the check is verified again, including its new end.
+            // Move on to the next segment only if this one was not truncated during its verification. Otherwise it is
+            // verified again, including its new end.
             if (log.conclude(checking)) {
                 readFirstIndex = checking.segment().firstIndex();
                 log.badIndex(checking.segment()).ifPresent(badIndexes::add);
@@ -77,7 +81,7 @@ public final class LogVerifier {
         return Math.max(1, read);
     }
 
-    /** Aborts the check. */
+    /** Stops verifying the log, and releases the segment that was being read. */
     public void close() throws IOException {
         if (current.isPresent()) {
             current.get().close();

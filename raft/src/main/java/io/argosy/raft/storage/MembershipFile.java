@@ -15,12 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A backup of the two newest memberships, next to the log. Without it, a replica whose latest membership entry is
- * corrupt would compute quorums from the previous membership (R50). An intact log entry takes precedence. Two
- * memberships are enough, because only the newest can be uncommitted and therefore truncated.
+ * A backup file with the two newest Raft memberships, stored next to the log. Without it, a replica whose latest
+ * membership entry is corrupt would compute quorums from the previous membership (R50). An intact log entry takes
+ * precedence over the backup. Two memberships are enough, because only the newest can be uncommitted and therefore
+ * truncated.
  *
- * <p>The file has two copies of the list, and each save writes both, so that corruption of one never brings back an
- * older list. The layout is in {@code package-info}.
+ * <p>The file has two copies of its contents, and each save writes both, so that corruption of one copy never brings
+ * back older memberships. The layout is in {@code package-info}.
  */
 final class MembershipFile implements Closeable {
 
@@ -34,7 +35,10 @@ final class MembershipFile implements Closeable {
     private final TwoSlotFile file;
     private final boolean rebuilt;
     private List<IndexedMembership> newest;
-    /** The list passed to the last {@link #save}. */
+    /**
+     * The list of memberships that was last passed to {@link #save}, kept so that a repeated call with the same list
+     * returns immediately.
+     */
     private List<IndexedMembership> seen = List.of();
 
     private MembershipFile(TwoSlotFile file, boolean rebuilt, List<IndexedMembership> newest) {
@@ -77,7 +81,8 @@ final class MembershipFile implements Closeable {
             return Optional.empty();
         }
         MembershipFile result = new MembershipFile(file, false, value.get());
-        // Rewrite the value, which may be only in the page cache if its fsync failed or never ran.
+        // Write and fsync the memberships again. The values just read may exist only in the page cache, if the previous
+        // process's fsync failed or never ran.
         result.write();
         return Optional.of(result);
     }
@@ -90,18 +95,22 @@ final class MembershipFile implements Closeable {
     }
 
     /**
-     * Returns whether the file was rebuilt from the log, in which case it contains no membership that the log lacks.
+     * Returns whether this backup file was missing or unreadable at startup and was recreated from the log. If so, it
+     * cannot supply any membership that the log has lost.
      */
     boolean isRebuilt() {
         return rebuilt;
     }
 
-    /** Returns the memberships in index order. Any beyond the end of the log are obsolete. */
+    /**
+     * Returns the stored memberships, at most two, in log index order. A membership whose index is beyond the end of
+     * the log is obsolete.
+     */
     List<IndexedMembership> newest() {
         return newest;
     }
 
-    /** Durably saves the newest memberships. Does nothing if the list is the same as in the last call. */
+    /** Durably saves the two newest of the given memberships. Does nothing if they are already saved. */
     void save(List<IndexedMembership> configs) throws IOException {
         if (configs == seen) {
             return;
@@ -120,8 +129,9 @@ final class MembershipFile implements Closeable {
     }
 
     /**
-     * Returns the memberships with the snapshot's membership merged in. The snapshot's membership replaces any later
-     * one up to the snapshot's index, because the snapshot is authoritative and the local log may have missing entries.
+     * Returns the given memberships with the snapshot's membership added. Local memberships between that membership's
+     * index and the snapshot's last index are dropped, because the snapshot is authoritative for that range and the
+     * local log may have missing entries.
      */
     static List<IndexedMembership> merged(List<IndexedMembership> configs, SnapshotManifest snapshot) {
         if (snapshot.config().isEmpty()) {

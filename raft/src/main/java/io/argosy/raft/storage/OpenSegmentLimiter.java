@@ -19,7 +19,8 @@ final class OpenSegmentLimiter {
     private final AtomicLong turn = new AtomicLong();
 
     /**
-     * Records that the segment was acquired, and closes other segments if that opened its file.
+     * Records a use of the segment. If that use had to open the segment's file, closes the least recently used files
+     * that exceed the limit on open segments.
      *
      * @param all all segments of the log
      */

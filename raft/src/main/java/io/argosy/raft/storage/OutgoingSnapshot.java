@@ -26,7 +26,10 @@ public final class OutgoingSnapshot implements Closeable {
         this.manifest = manifest;
     }
 
-    /** Builds the manifest by computing the checksum of every file in the directory. */
+    /**
+     * Creates a snapshot from the files in the directory. Reads every file to build the manifest, which lists their
+     * names, sizes and checksums.
+     */
     static OutgoingSnapshot of(Disk disk, Path folder, long index, long term, Optional<IndexedMembership> config)
             throws IOException {
         List<SnapshotFile> found = new ArrayList<>();

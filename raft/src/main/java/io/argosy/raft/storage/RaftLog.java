@@ -22,7 +22,10 @@ public interface RaftLog extends Closeable {
     /** Returns the highest index written, or 0 if nothing was ever written. */
     long lastIndex();
 
-    /** Returns the first index of each term, in ascending order. The first element covers {@code firstIndex() - 1}. */
+    /**
+     * Returns each term in the log with the index at which it starts, in ascending order. The first element also gives
+     * the term of the entry at {@code firstIndex() - 1}.
+     */
     List<TermStart> terms();
 
     /** Returns the membership in effect before the first index and all memberships in the log, in index order. */
@@ -38,9 +41,10 @@ public interface RaftLog extends Closeable {
     void sync() throws IOException;
 
     /**
-     * Durably removes the entries at and after the index, so that stale bytes are never read as entries (R20).
+     * Durably removes the entries at and after the index, so that their stale bytes are never read as entries (R20).
      *
-     * @param prevTerm the term of the entry before the index, whose segment may be lost
+     * @param prevTerm the term of the entry before the index. The caller supplies it because this log may have lost the
+     *     segment that held that entry
      */
     void truncateFrom(long index, long prevTerm) throws IOException;
 
@@ -78,10 +82,11 @@ public interface RaftLog extends Closeable {
     List<LogEntry> read(long fromIndex, int bytesMax) throws IOException;
 
     /**
-     * Reads the entries at the ascending indexes in [from, to) of the array, combining nearby reads. Returns as many of
-     * the first entries as fit into the buffer, and at least one.
+     * Reads the entries whose log indexes are in the array, from array position {@code from} to {@code to} (exclusive).
+     * The indexes must be ascending, and nearby entries are read together. Returns the leading entries that fit into
+     * the buffer, and at least one.
      *
-     * @param room the buffer to read into, of which the payloads are views; an entry that does not fit gets its own
+     * @param room the buffer to read into. The returned payloads are views of it, unless an entry is too large for it
      * @throws io.argosy.raft.RaftNode.CorruptEntryException if the first entry is corrupt
      * @throws io.argosy.raft.RaftNode.TrimmedException if the first entry was trimmed
      * @throws IllegalArgumentException if the first entry is beyond the last index
@@ -94,7 +99,10 @@ public interface RaftLog extends Closeable {
      */
     long indexAfterBytes(long bytes);
 
-    /** Returns the first index of the segment that contains the index, where a peer should start copying. */
+    /**
+     * Returns the first index of the segment that contains the given index. Peers use it to copy older entries one
+     * segment at a time.
+     */
     long segmentStart(long index);
 
     /**
@@ -110,23 +118,25 @@ public interface RaftLog extends Closeable {
     boolean isPrevTermKnown(long index);
 
     /**
-     * Returns the index ranges of the sealed segments that must be rewritten. Segments with corrupt entries come first,
-     * oldest first. They are followed by segments in which only a header copy or record trailer is corrupt.
+     * Returns the index ranges of the sealed segments that must be rewritten to repair the log. Segments with corrupt
+     * entries come first, oldest first. They are followed by segments in which only redundant metadata (a header copy
+     * or record trailer) is corrupt.
      */
     List<IndexRange> patchRanges();
 
-    /** Returns the ranges that are known to be corrupt. */
+    /** Returns the ranges of log entries that are known to be corrupt or missing on this disk. */
     List<CorruptRange> damage();
 
     /**
-     * Returns whether the entry is corrupt and may be a torn write that never became durable. It could equally have
-     * been corrupted after its fsync, because there is no evidence either way (docs/internals/raft-rules.md, section
-     * 9).
+     * Returns whether the entry is corrupt and may be a torn write that never became durable. For such an entry, there
+     * is no evidence of whether it was torn by a crash or was corrupted after its fsync (docs/internals/raft-rules.md,
+     * section 9).
      */
     boolean isDoubtful(long index);
 
     /**
-     * Returns the segments that have a corrupt header copy or trailer but intact entries. They must also be rewritten.
+     * Returns the names of the segment files whose entries are intact, but whose redundant metadata (a header copy or
+     * record trailer) is corrupt. Such segments must be rewritten, like those with corrupt entries.
      */
     List<String> degradedFiles();
 

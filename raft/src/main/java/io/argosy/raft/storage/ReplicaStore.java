@@ -12,18 +12,24 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A replica's data directory: its lock, identity, hard state and log. Opening it runs recovery, which distinguishes
- * torn writes from corruption (docs/internals/raft-rules.md, section 9).
+ * A replica's data directory: its lock, identity, current term and vote, and log. Opening it runs recovery, which
+ * distinguishes torn writes from corruption (docs/internals/raft-rules.md, section 9).
  */
 public interface ReplicaStore extends Closeable {
 
-    /** Returns the UUID that was generated when the store was created (R36). */
+    /**
+     * Returns the UUID that identifies this data directory. It is generated when the directory is initialized, so a
+     * wiped disk gets a new one (R36).
+     */
     UUID storeUuid();
 
     /** Returns the group UUID, or empty until the store has joined a group. */
     Optional<UUID> groupUuid();
 
-    /** Returns how often the group was forcibly recovered (docs/internals/raft-rules.md, section 12). */
+    /**
+     * Returns how many times the Raft group was forcibly recovered after losing its majority
+     * (docs/internals/raft-rules.md, section 12).
+     */
     default long recoveryEpoch() {
         return 0;
     }
@@ -34,17 +40,19 @@ public interface ReplicaStore extends Closeable {
     void saveHardState(HardState state) throws IOException;
 
     /**
-     * Enables or disables unsynced log writes. Enabling stores the machine's boot ID, so that the next startup can tell
-     * whether entries may be lost. Disabling fsyncs the log. Writer thread only; durable on return.
+     * Sets whether log entries may be acknowledged before they are fsynced. Enabling this stores the machine's boot ID,
+     * so that the next startup can detect a reboot, which may have lost such entries. Disabling it fsyncs the log. Must
+     * be called on the log writer thread; the change is durable on return.
      */
     void allowUnsynced(boolean allowed) throws IOException;
 
     RaftLog log();
 
     /**
-     * Returns the initial state for the Raft core.
+     * Returns the stored term, vote, memberships and log range, from which the Raft algorithm starts.
      *
-     * @param appliedIndex the index that is durable in the state machine, which proves that it was committed
+     * @param appliedIndex the last index that the state machine has durably applied, which is therefore known to be
+     *     committed
      */
     RestoredRaftState restored(long appliedIndex) throws IOException;
 
@@ -59,7 +67,10 @@ public interface ReplicaStore extends Closeable {
      */
     void adopt(String groupName, Membership membership) throws IOException;
 
-    /** Like {@link #adopt(String, Membership)}, for a group that was forcibly recovered. */
+    /**
+     * Joins this empty store to a group like {@link #adopt(String, Membership)}, and also stores the group's recovery
+     * epoch, which counts its forced recoveries from a lost majority.
+     */
     default void adopt(String groupName, Membership membership, long recoveryEpoch) throws IOException {
         if (recoveryEpoch != 0) {
             throw new IllegalStateException("this store knows no recovery epochs");
@@ -68,9 +79,9 @@ public interface ReplicaStore extends Closeable {
     }
 
     /**
-     * Returns the downloaded snapshot whose installation was interrupted by the last shutdown, if any. The log is
-     * already adjusted to it. The caller must first restore the state machine from {@link #snapshotDirectory()}, and
-     * then call {@link #discardSnapshot()}.
+     * Returns the downloaded snapshot whose installation was interrupted by the last shutdown, if any. Opening the
+     * store has already adjusted the log to that snapshot. To finish the installation, the caller must restore the
+     * state machine from {@link #snapshotDirectory()}, and then call {@link #discardSnapshot()}.
      */
     Optional<SnapshotManifest> publishedSnapshot();
 
@@ -81,15 +92,17 @@ public interface ReplicaStore extends Closeable {
     IncomingSnapshot receiveSnapshot(SnapshotManifest manifest) throws IOException;
 
     /**
-     * Deletes the log and starts an empty log after the snapshot being installed. Writer thread only; durable on
-     * return. Each startup repeats this until {@link #discardSnapshot()} is called.
+     * Deletes the log, and starts an empty log that continues after the snapshot being installed. Must be called on the
+     * log writer thread; the change is durable on return. If the process stops before {@link #discardSnapshot()} is
+     * called, the next startup repeats this step.
      */
     void resetLog(SnapshotManifest snapshot) throws IOException;
 
     /**
-     * Keeps the log during a snapshot installation, and records the snapshot's membership as the one in effect at the
-     * snapshot's index. That membership applies even if the log has missing entries. Writer thread only; durable on
-     * return. Each startup repeats this until {@link #discardSnapshot()} is called.
+     * Records the membership of the snapshot being installed as the one in effect at the snapshot's index, without
+     * deleting the log. That membership applies even if the log has missing entries. Must be called on the log writer
+     * thread; the change is durable on return. If the process stops before {@link #discardSnapshot()} is called, the
+     * next startup repeats this step.
      */
     void keepLog(SnapshotManifest snapshot) throws IOException;
 
@@ -97,8 +110,9 @@ public interface ReplicaStore extends Closeable {
     void discardSnapshot() throws IOException;
 
     /**
-     * Starts a replacement segment for one of the {@link RaftLog#patchRanges()}, or for a range that ends just before
-     * {@link RaftLog#firstIndex()}. Only one can be in progress, on a single thread.
+     * Starts building a segment file from fetched entries. The range is either a segment to repair, from
+     * {@link RaftLog#patchRanges()}, or older entries that end just before {@link RaftLog#firstIndex()}. Only one such
+     * segment can be built at a time, on a single thread.
      *
      * @param prevTerm the term of the entry before the range
      */
@@ -118,7 +132,9 @@ public interface ReplicaStore extends Closeable {
      */
     void sealCorrupt() throws IOException;
 
-    /** Starts verifying all stored segments. Only one check can be in progress, on a single thread. */
+    /**
+     * Starts verifying the checksums of all log segments. Only one verification can be in progress, on a single thread.
+     */
     LogVerifier beginCheck();
 
     /**
@@ -130,9 +146,15 @@ public interface ReplicaStore extends Closeable {
      */
     List<String> repairMetadata(List<String> indexes) throws IOException;
 
-    /** Returns the path at which the state machine writes a snapshot for peers, after deleting its contents. */
+    /**
+     * Deletes any previous snapshot for peers, and returns the path of the directory into which the state machine
+     * should write a new one.
+     */
     Path checkpointDirectory() throws IOException;
 
-    /** Builds the manifest for the snapshot in {@link #checkpointDirectory()}, which reads all its files. */
+    /**
+     * Prepares the snapshot in {@link #checkpointDirectory()} for download by peers. Reads all its files to compute
+     * their checksums.
+     */
     OutgoingSnapshot offerSnapshot(long index) throws IOException;
 }

@@ -19,7 +19,10 @@ public final class LeaseRenewalTerms {
      */
     public static final Duration LEASE = Duration.ofSeconds(30);
 
-    /** The time between two renewals. A lease survives the loss of one renewal. */
+    /**
+     * The time between two renewals of a message's lease. It is a third of the lease duration, so that the lease does
+     * not expire if one renewal is lost.
+     */
     public static final Duration INTERVAL = Duration.ofSeconds(10);
 
     /**
@@ -28,7 +31,9 @@ public final class LeaseRenewalTerms {
      */
     public static final Duration TOTAL_MAX = Duration.ofHours(3);
 
-    /** The maximum number of receipt handles in one request. */
+    /**
+     * The maximum number of leases that one renewal request can extend. Each lease is identified by its receipt handle.
+     */
     public static final int HANDLES_MAX = 4096;
 
     private static final int FIELD = 7002;
@@ -39,7 +44,7 @@ public final class LeaseRenewalTerms {
 
     private LeaseRenewalTerms() {}
 
-    /** Marks the request of a push consumer that renews its leases. */
+    /** Adds the field to a receive request that tells the broker that this push consumer renews its message leases. */
     public static ReceiveMessageRequest.Builder announce(ReceiveMessageRequest.Builder request) {
         return request.mergeUnknownFields(ANNOUNCEMENT);
     }

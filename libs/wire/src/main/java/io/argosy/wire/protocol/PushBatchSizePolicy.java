@@ -14,13 +14,16 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
  */
 public final class PushBatchSizePolicy {
 
-    /** The number of messages in a large response. */
+    /**
+     * The number of messages in the enlarged receive response that the push consumer of RocketMQ's Java gRPC client
+     * gets while its message cache has room.
+     */
     public static final int MESSAGES_MAX = 128;
 
     /**
-     * The batch size that the server announces to the push consumer of RocketMQ's Java gRPC client. It is one more than
-     * a large response contains, so that a request for this size proves that the response will not fill the client's
-     * cache.
+     * The batch size that the server tells the push consumer of RocketMQ's Java gRPC client to request. The client
+     * requests less if its message cache has less room. This size is one more than the largest response, so a request
+     * for it proves that the response will not fill the cache, which would make the client pause.
      */
     public static final int ANNOUNCED_BATCH_SIZE = MESSAGES_MAX + 1;
 

@@ -26,18 +26,25 @@ public final class RequestNamespaceResolver {
     private static final int MESSAGES = 1;
     private static final int TOPIC = 1;
 
-    /** The name fields of Argosy's extension requests, which carry the namespace only in the header. */
+    /**
+     * The names of the string fields that hold a topic or consumer group name in Argosy's extension requests. These
+     * requests carry their namespace only in a gRPC header.
+     */
     private static final Set<String> OWN_NAMES = Set.of("topic", "group");
 
-    /** For each protobuf message type, the fields that are names or contain names. */
+    /**
+     * A cache that lists, for each protobuf message type, the fields that hold a topic or consumer group name, directly
+     * or in a nested message.
+     */
     private static final Map<Descriptor, List<FieldDescriptor>> FIELDS = new ConcurrentHashMap<>();
 
     private RequestNamespaceResolver() {}
 
     /**
-     * A request whose names include the namespace.
+     * A request whose topic and consumer group names have been prefixed with the client's namespace.
      *
-     * @param isolated the client's namespace if it is isolated, and otherwise empty
+     * @param isolated the client's namespace if it is configured as isolated (it has its own topics and groups), and
+     *     otherwise empty
      * @param mixed whether the request refers to more than one namespace, which is invalid
      */
     public record Qualified<M>(M request, String isolated, boolean mixed) {
@@ -48,7 +55,7 @@ public final class RequestNamespaceResolver {
     }
 
     /**
-     * Qualifies the names in a serialized request.
+     * Adds the client's namespace to the topic and consumer group names in a serialized request.
      *
      * @param header the namespace in the call's headers; a namespace in the request takes precedence
      */
@@ -75,7 +82,7 @@ public final class RequestNamespaceResolver {
         }
     }
 
-    /** Qualifies the names in a parsed request. */
+    /** Adds the client's namespace to the topic and consumer group names in a parsed request. */
     @SuppressWarnings("unchecked") // A builder returns the type of the message that it was created from.
     public static <M extends Message> Qualified<M> in(M request, String header, Namespaces namespaces) {
         NameRewriter rewriter = new NameRewriter(header, namespaces);
@@ -88,8 +95,8 @@ public final class RequestNamespaceResolver {
     }
 
     /**
-     * Returns the namespace that the client specifies, whether isolated or not, or an empty string if it specifies
-     * none.
+     * Returns the namespace that the client specifies in the request or its header, or an empty string if it specifies
+     * none. The result does not depend on which namespaces the server is configured to isolate.
      */
     public static String namespace(Message request, String header) {
         NameRewriter rewriter = new NameRewriter(header, Namespaces.NONE);
@@ -98,8 +105,8 @@ public final class RequestNamespaceResolver {
     }
 
     /**
-     * Returns the namespace of the first message in a send request, and whether other messages differ. Reads only the
-     * topic of each message and skips the rest, which can be large.
+     * Returns the namespace of the first message in a send request, and whether any other message belongs to a
+     * different namespace. Reads only the topic of each message and skips the other fields, which can be large.
      */
     private static Qualified<String> ofMessages(ByteString request, String header, Namespaces namespaces)
             throws IOException {
@@ -134,7 +141,10 @@ public final class RequestNamespaceResolver {
         return find(in, TOPIC) ? lastString(in, Resource.NAME_FIELD_NUMBER) : "";
     }
 
-    /** Reads a nested message, and returns one of its string fields. */
+    /**
+     * Reads the nested protobuf message at the current position, and returns the last value of the given string field
+     * in it, or an empty string if the field is absent.
+     */
     private static String lastString(CodedInputStream in, int field) throws IOException {
         int outside = in.pushLimit(in.readRawVarint32());
         String text = "";
@@ -186,7 +196,7 @@ public final class RequestNamespaceResolver {
                         && !fields(type).isEmpty());
     }
 
-    /** Traverses one request and qualifies its names. */
+    /** Traverses one request and adds the client's namespace to its topic and consumer group names. */
     private static final class NameRewriter {
 
         private final Namespaces namespaces;
@@ -240,7 +250,8 @@ public final class RequestNamespaceResolver {
         private Resource named(Resource resource) {
             String own = resource.getResourceNamespace().isEmpty() ? header : resource.getResourceNamespace();
             if (!own.isEmpty()) {
-                // Some clients set the namespace on only some of the resources in a request.
+                // Ignore an empty namespace, because some clients set the namespace on only some of the topics and
+                // groups in a request.
                 ofSeveral |= !namespace.isEmpty() && !namespaces.isolated(own).equals(namespaces.isolated(namespace));
                 namespace = own;
             }

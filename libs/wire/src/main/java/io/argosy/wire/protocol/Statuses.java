@@ -17,7 +17,11 @@ public final class Statuses {
         return Status.newBuilder().setCode(code).setMessage(code.name()).build();
     }
 
-    /** @param detail the cause of the error and its remedy */
+    /**
+     * Creates a status whose text is the name of the code followed by an explanation.
+     *
+     * @param detail the cause of the error and its remedy
+     */
     public static Status of(Code code, String detail) {
         return Status.newBuilder()
                 .setCode(code)

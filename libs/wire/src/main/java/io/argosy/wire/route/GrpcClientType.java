@@ -1,29 +1,31 @@
 package io.argosy.wire.route;
 
 /**
- * The types of gRPC client, distinguished by how they handle a broker's addresses. A client's type is detected only
- * from its headers. The behaviors come from the clients' source code and are pinned by tests.
+ * The types of gRPC client, distinguished by how they handle the list of addresses that a route gives for a broker. A
+ * client's type is detected only from its request headers. The behaviors described here were read from the clients'
+ * source code and are verified by tests.
  */
 public enum GrpcClientType {
 
     /**
-     * RocketMQ's Java client and all unknown clients. It tries the addresses in order and resolves host names itself.
+     * RocketMQ's Java client and all unknown clients. The Java client tries a broker's addresses in order and resolves
+     * host names itself.
      */
     JAVA(MultiAddressSupport.NAMES_TOO, false, false),
 
     /**
      * The Argosy Java client. It handles addresses like {@link #JAVA}, but keeps working while a broker group is down,
-     * and reports when it has skipped that group's messages.
+     * and tells the application when it has skipped the messages of such a group.
      */
     ARGOSY(MultiAddressSupport.NAMES_TOO, false, false),
 
-    /** The Go client, which up to version 5.1.2 starts only if it can reach every address. */
+    /** RocketMQ's Go client, which up to version 5.1.2 starts only if it can reach every address in a topic's route. */
     GO(MultiAddressSupport.NAMES_TOO, true, false),
 
-    /** The Rust client, which spreads its calls over all addresses, including unreachable ones. */
+    /** RocketMQ's Rust client, which spreads its calls over all addresses of a broker, including unreachable ones. */
     RUST(MultiAddressSupport.NAMES_TOO, true, true),
 
-    /** The C++ client, which always tries the first address first. */
+    /** RocketMQ's C++ client, which always begins with the first of a broker's addresses. */
     CPP(MultiAddressSupport.LITERALS, false, true),
 
     PYTHON(MultiAddressSupport.LITERALS, false, true),
@@ -35,12 +37,16 @@ public enum GrpcClientType {
     CHECKS_NAMES(MultiAddressSupport.NEVER, false, true),
 
     /**
-     * The Node.js client. It needs a scheme before the first host, because it treats a plain list as one name. It also
-     * keeps a session for every address order that it has seen.
+     * RocketMQ's Node.js client. It needs a prefix such as {@code ipv4:} before the first of a broker's addresses,
+     * because it otherwise treats the whole list as one host name. It also keeps a separate session for each ordering
+     * of the list that it has seen.
      */
     NODE(MultiAddressSupport.LITERALS, false, true),
 
-    /** The C# client, which uses only the first address, and retries a failed send on a broker with another name. */
+    /**
+     * RocketMQ's C# client, which uses only the first of a broker's addresses, and retries a failed send on a broker
+     * with a different name.
+     */
     DOTNET(MultiAddressSupport.NEVER, true, true);
 
     private enum MultiAddressSupport {
@@ -60,6 +66,8 @@ public enum GrpcClientType {
     }
 
     /**
+     * Detects a client's type from its request headers and its use of TLS.
+     *
      * @param language the value of the {@code x-mq-language} header
      * @param node whether the caller is the Node.js client
      * @param encrypted whether the caller uses TLS
@@ -87,16 +95,16 @@ public enum GrpcClientType {
     }
 
     /**
-     * Returns whether one unresponsive broker group makes the client fail entirely (rocketmq-clients#818) or retry that
-     * group endlessly.
+     * Returns whether the client needs every broker group in a route to respond. If one group is unresponsive, such a
+     * client fails entirely (rocketmq-clients#818) or retries that group endlessly.
      */
     boolean needsAllGroups() {
         return this != ARGOSY;
     }
 
     /**
-     * Returns whether the client can use several addresses for one broker. If it cannot, each replica must appear as a
-     * separate broker.
+     * Returns whether the client can use several addresses for one broker. If the client cannot, the route must list
+     * each replica as a separate broker.
      */
     boolean acceptsSeveral(boolean literalsOfOneFamily) {
         return several == MultiAddressSupport.NAMES_TOO
@@ -104,15 +112,16 @@ public enum GrpcClientType {
     }
 
     /**
-     * Returns whether the client must get only live replicas, because an unresponsive address causes it long delays.
+     * Returns whether routes for this client must list only live replicas, because an unresponsive address delays the
+     * client for a long time.
      */
     boolean liveOnly() {
         return liveOnly;
     }
 
     /**
-     * Returns whether the route must put IPv6 addresses in brackets, because the client appends the port without adding
-     * them.
+     * Returns whether routes must put IPv6 addresses in brackets, because the client appends the port to an address
+     * without adding brackets itself.
      */
     boolean bracketsIpv6() {
         return bracketsIpv6;

@@ -7,15 +7,16 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * Extracts the issuing broker group from a receipt handle, recall handle or transaction ID. Clients may send a handle
- * to any server, but only the issuing group validates it and interprets the rest.
+ * Finds out which broker group issued a handle: a receipt handle (for acknowledging a delivery), a recall handle (for
+ * canceling a delayed message) or a transaction ID. Clients may send a handle to any server, but only the issuing group
+ * validates it and interprets its other fields.
  */
 public final class HandleBrokerGroupParser {
 
     /**
-     * The number of distinct values of the hash that identifies a broker group in a receipt handle. The hash shares an
-     * 8-byte field with a timestamp. The field's top bit stays unused, because older brokers read it as the timestamp's
-     * sign.
+     * The number of distinct values of the hash that identifies a broker group in a receipt handle. The hash takes 19
+     * bits of an 8-byte field that also holds a timestamp. The top bit of that field stays unused, because older
+     * brokers read it as the timestamp's sign.
      */
     private static final int MARKS = (1 << 19) - 1;
 
@@ -40,14 +41,17 @@ public final class HandleBrokerGroupParser {
         return hash;
     }
 
-    /** Returns the nonzero number that identifies a broker group in receipt handles. */
+    /**
+     * Returns the nonzero hash of a broker group's name, which receipt handles carry to identify the group that issued
+     * them.
+     */
     public static int mark(String brokerGroup) {
         return 1 + (int) Long.remainderUnsigned(hashOf(brokerGroup), MARKS);
     }
 
     /**
-     * Returns the number that identifies the broker group that issued a receipt handle ({@link #mark}), or 0 if the
-     * handle is invalid or from an older broker.
+     * Returns the hash ({@link #mark}) of the broker group that issued a receipt handle. Returns 0 if the handle is
+     * invalid, or comes from an older broker that did not include the hash.
      */
     public static int ofReceipt(String handle) {
         return decoded(handle)
@@ -56,7 +60,10 @@ public final class HandleBrokerGroupParser {
                 .orElse(0);
     }
 
-    /** Returns the broker group name in a recall handle or transaction ID. */
+    /**
+     * Returns the name of the broker group that issued a transaction ID or a recall handle (which cancels a delayed
+     * message), or empty if the handle is malformed.
+     */
     public static Optional<String> ofPending(String handle) {
         return decoded(handle)
                 .filter(bytes -> bytes.length > WAITING_NAME_AT

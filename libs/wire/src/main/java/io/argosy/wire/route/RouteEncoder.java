@@ -26,25 +26,35 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Builds the responses to QueryRoute and QueryAssignment. Callers must validate the topic name first. */
+/**
+ * Builds the responses to the RocketMQ gRPC calls QueryRoute and QueryAssignment, which tell a client the brokers and
+ * queues of a topic. Callers must validate the topic name first.
+ */
 public final class RouteEncoder {
 
-    /** The broker ID in every route. Producers and simple consumers ignore queues with any other ID. */
+    /**
+     * The broker ID in every route, which RocketMQ reserves for a master broker. RocketMQ's producers and simple
+     * consumers ignore queues on a broker with any other ID.
+     */
     private static final int MASTER_ID = 0;
 
     /**
-     * The queue ID that stands for all queues of the topic in a broker group. A consumer then has one long poll at a
-     * time per topic and broker group, and each response can hold messages of all queues, as with RocketMQ's proxy.
+     * The special queue ID that stands for all queues of a topic in one broker group. A consumer that is assigned this
+     * ID needs only one long poll per topic and broker group, and each response can hold messages from any of the
+     * queues, as with RocketMQ's proxy.
      */
     private static final int ANY_QUEUE = -1;
 
     /**
-     * The number of assignments, and thus concurrent long polls, for a FIFO topic. Each response holds messages of only
-     * one message group.
+     * The number of concurrent long polls that a consumer of a FIFO topic is assigned per broker group. Several are
+     * needed for parallelism, because each response holds messages of only one message group (ordering key).
      */
     private static final int FIFO_POLLS = 8;
 
-    /** The message types that a topic accepts before it is auto-created. The first message determines its type. */
+    /**
+     * The message types that the route advertises for a topic that does not exist yet but can be auto-created. The
+     * first message sent determines the topic's type.
+     */
     private static final List<MessageType> TYPES_OF_NEW_TOPICS =
             List.of(MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, MessageType.TRANSACTION);
 
@@ -56,8 +66,9 @@ public final class RouteEncoder {
     private static final int REPEATED = 6;
 
     /**
-     * The number of distinct address lists for a broker group with a single replica. The list varies after a restart,
-     * so that clients resolve the host name again ({@link #withRestartSalt}).
+     * The number of distinct address lists that a route can give for a broker group with a single replica. The lists
+     * differ in how often they repeat the replica's address. A restart changes the list, which makes clients resolve
+     * the host name again ({@link #withRestartSalt}).
      */
     private static final int REPEATED_ALONE = 16;
 
@@ -75,10 +86,11 @@ public final class RouteEncoder {
     }
 
     /**
-     * Returns the topic's queues in all broker groups.
+     * Returns the topic's route, which lists its queues in all broker groups.
      *
-     * @param topic the topic with its full name
-     * @param namespace the client's isolated namespace, which is removed from the names in the response, or empty
+     * @param topic the topic, whose name includes any namespace prefix
+     * @param namespace the client's namespace, whose prefix is removed from the names in the response; empty if the
+     *     client is not in an isolated namespace
      */
     public QueryRouteResponse queryRoute(Resource topic, String namespace, GrpcClientType caller) {
         List<TopicQueues> places = places(topic.getName(), caller);
@@ -98,7 +110,8 @@ public final class RouteEncoder {
             byGroup.forEach(response::addAllMessageQueues);
             return response.build();
         }
-        // The broker groups are interleaved, because clients retry a failed send on the next queue.
+        // Interleave the queues of the broker groups. Clients retry a failed send on the next queue in the list, which
+        // should belong to another group.
         int longest = byGroup.stream().mapToInt(List::size).max().orElseThrow();
         for (int i = 0; i < longest; i++) {
             for (List<MessageQueue> queues : byGroup) {
@@ -117,7 +130,8 @@ public final class RouteEncoder {
         List<MessageQueue> queues = new ArrayList<>();
         for (int round = 0; round < brokers.size(); round++) {
             for (int id = 0; id < place.queueCount(); id++) {
-                // Clients retry a failed send on the next entry, which should therefore be another replica.
+                // Rotate through the replicas. Clients retry a failed send on the next queue in the route, which should
+                // therefore point to another replica.
                 queues.add(brokers.get((round + id) % brokers.size()).setId(id).build());
             }
         }
@@ -125,11 +139,11 @@ public final class RouteEncoder {
     }
 
     /**
-     * Returns one assignment per broker group, because the broker distributes individual messages among the consumers.
-     * A FIFO topic gets several assignments, regardless of its queue count, so that message groups are consumed in
-     * parallel.
+     * Returns the assignments that a consumer should poll, normally one per broker group. Consumers are not assigned
+     * individual queues, because the broker distributes individual messages among them. A FIFO topic gets several
+     * assignments per broker group, regardless of its queue count, so that its message groups are consumed in parallel.
      *
-     * @param namespace the client's isolated namespace, as in {@link #queryRoute}
+     * @param namespace the client's namespace, as in {@link #queryRoute}
      */
     public QueryAssignmentResponse queryAssignment(Resource topic, String namespace, GrpcClientType caller) {
         List<TopicQueues> places = places(topic.getName(), caller);
@@ -179,9 +193,10 @@ public final class RouteEncoder {
     }
 
     /**
-     * Returns the topic's queues for this client. If the client cannot tolerate an unavailable broker group, that
-     * group's queues are omitted, unless no queues would remain. FIFO queues are never omitted: clients choose a queue
-     * by the queue count, so a message could otherwise overtake earlier messages in the unavailable group.
+     * Returns the topic's queues per broker group, as this type of client should see them. If the client cannot
+     * tolerate an unavailable broker group, that group's queues are omitted, unless no queues would remain. FIFO queues
+     * are never omitted: clients map a message to a queue by the number of queues, so omitting some would let a message
+     * overtake earlier messages in the unavailable group.
      */
     public List<TopicQueues> places(String topic, GrpcClientType caller) {
         List<TopicQueues> places = closeDraining(places(topic));
@@ -196,8 +211,8 @@ public final class RouteEncoder {
     }
 
     /**
-     * Removes write permission from the queues of a broker group that is being drained, if another group can take its
-     * messages.
+     * Removes write permission from the queues of a broker group that is being drained before its removal, provided
+     * that another broker group can accept the topic's new messages.
      */
     private static List<TopicQueues> closeDraining(List<TopicQueues> places) {
         if (places.size() <= 1 || places.stream().noneMatch(TopicQueues::canTakeOver)) {
@@ -215,8 +230,8 @@ public final class RouteEncoder {
     }
 
     /**
-     * Returns the topic's known queues, or the queues that its first message would create (D18). The query creates
-     * nothing.
+     * Returns the topic's existing queues. For a topic that can be auto-created, returns the queues that its first
+     * message would create, without creating them (D18).
      */
     private List<TopicQueues> places(String topic) {
         List<TopicQueues> places = source.places(topic);
@@ -224,7 +239,8 @@ public final class RouteEncoder {
             return places;
         }
         if (ResourceNames.isDlqTopic(topic)) {
-            // Each broker group creates its own single-queue dead-letter topic on demand. Clients can only read it.
+            // Each broker group creates a dead-letter topic with a single queue when it first needs that topic. Clients
+            // can read the topic but not write to it.
             return source.groups().stream()
                     .map(group -> new TopicQueues(group, 1, List.of(MessageType.NORMAL), Permission.READ))
                     .toList();
@@ -235,9 +251,10 @@ public final class RouteEncoder {
     }
 
     /**
-     * Returns the broker group in which the first message auto-creates the topic. Available groups are preferred, and
-     * among them those that are not being drained. While any replica runs an older version, the group is chosen by name
-     * as in that version, because the older replica would otherwise reject the message.
+     * Returns the broker group in which the topic is auto-created when its first message is sent. Available groups are
+     * preferred, and among them those that are not being drained. Older versions instead choose the first group in name
+     * order, and reject the message in any other group. That rule is therefore used while any replica runs such a
+     * version.
      */
     public static Optional<BrokerGroup> creator(String topic, List<BrokerGroup> groups) {
         boolean byName =
@@ -256,9 +273,9 @@ public final class RouteEncoder {
     }
 
     /**
-     * Represents a broker group as brokers that the client can use, in order of preference. Most clients get one broker
-     * with all addresses. Clients that use only one address get one broker per replica, so that they can fail over.
-     * Every replica accepts requests for all queues.
+     * Converts a broker group to the brokers that a route lists for it, in order of preference. Most clients get one
+     * broker with the addresses of all replicas. Clients that use only one address per broker get one broker per
+     * replica, so that they can fail over. Both forms work because every replica accepts requests for all queues.
      */
     static List<Broker> brokers(BrokerGroup group, GrpcClientType caller) {
         List<Replica> replicas = caller.liveOnly() ? liveReplicas(group) : group.replicas();

@@ -9,15 +9,18 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Provides the broker groups and topic locations from which routes are built. Any thread can read it. */
+/**
+ * Provides the data from which topic routes are built: the broker groups, and the queues that each topic has in each
+ * group. Any thread can call its methods.
+ */
 public interface RouteSource {
 
     /** Returns all known broker groups, sorted by name. */
     List<BrokerGroup> groups();
 
     /**
-     * Returns the available broker groups, or all groups if none is available. A group that is down stays known for up
-     * to a day.
+     * Returns the broker groups that are available, or all known groups if none is available. Filtering is needed
+     * because a group that is down stays known for up to a day.
      */
     default List<BrokerGroup> availableGroups() {
         List<BrokerGroup> all = groups();
@@ -26,27 +29,27 @@ public interface RouteSource {
         return answering.isEmpty() ? all : answering;
     }
 
-    /** Returns the broker group of this replica, or all groups on a name server. */
+    /** On a broker, returns only the broker's own broker group. On a name server, returns all broker groups. */
     default List<BrokerGroup> ownGroups() {
         return groups();
     }
 
-    /** Returns the broker groups that this replica does not belong to, or an empty list on a name server. */
+    /** On a broker, returns all broker groups except the broker's own. On a name server, returns an empty list. */
     default List<BrokerGroup> otherGroups() {
         return List.of();
     }
 
     /**
-     * Returns whether this replica's broker group is being drained, which is never true on a name server. Called for
-     * each send.
+     * Returns whether this server's broker group is being drained, which means that new messages should go to other
+     * groups. Always false on a name server. Called for each send request.
      */
     default boolean isLeaving() {
         return false;
     }
 
     /**
-     * Returns the newest compact batch version that the broker group accepts, or 0 if this replica is not in that
-     * group.
+     * Returns the newest version of Argosy's own message batch format that the given broker group accepts, or 0 if this
+     * server is not a replica of that group.
      */
     default int batchVersion(String group) {
         return 0;
@@ -58,7 +61,10 @@ public interface RouteSource {
      */
     List<TopicQueues> places(String topic);
 
-    /** Returns whether the topic is of type fifo in any broker group. Called for each send of a remoting client. */
+    /**
+     * Returns whether the topic is a FIFO topic in any broker group. Called for each send request that arrives over
+     * RocketMQ's remoting protocol.
+     */
     default boolean isFifo(String topic) {
         for (TopicQueues place : places(topic)) {
             if (place.isFifo()) {
@@ -69,22 +75,25 @@ public interface RouteSource {
     }
 
     /**
-     * Runs the callback once the topic's route ({@link #places}) is up to date. Normally the callback runs immediately.
-     * If this server does not know the topic but other servers may, it runs later on another thread.
+     * Runs the callback once the topic's route ({@link #places}) is up to date, which is normally immediately. If this
+     * server does not know the topic but other servers may, the callback runs later on another thread.
      */
     default void whenFresh(String topic, Runnable answer) {
         answer.run();
     }
 
-    /** Returns the replicas whose registration was rejected, because another broker group or process has their name. */
+    /**
+     * Returns the replicas whose registration the name server rejected, because another broker group already uses their
+     * group name or another process their replica ID.
+     */
     default List<RejectedReplica> rejected() {
         return List.of();
     }
 
     /**
-     * A replica whose registration was rejected.
+     * A replica whose registration the name server rejected.
      *
-     * @param reason the cause and its remedy
+     * @param reason the cause of the rejection and its remedy
      */
     record RejectedReplica(String groupName, UUID groupUuid, Replica replica, String reason) {}
 
@@ -201,26 +210,32 @@ public interface RouteSource {
             this(group, queueCount, acceptTypes, Permission.READ_WRITE);
         }
 
-        /** Returns whether the topic accepts only messages with a message group. */
+        /** Returns whether the topic accepts only FIFO messages, which are ordered by their message group key. */
         public boolean isFifo() {
             return acceptTypes.equals(List.of(MessageType.FIFO));
         }
 
-        /** Returns whether these queues can take over the messages of a broker group that is being drained. */
+        /**
+         * Returns whether these queues can accept the new messages that would otherwise go to a broker group that is
+         * being drained.
+         */
         public boolean canTakeOver() {
             return !group.leaving && isReplaceable() && group.available();
         }
 
         /**
-         * Returns whether these queues are writable and their messages could go to another broker group instead. FIFO
-         * messages cannot.
+         * Returns whether these queues are writable, and new messages for them could be sent to another broker group
+         * instead. That is never true for a FIFO topic, whose messages must keep their order.
          */
         public boolean isReplaceable() {
             return (permission == Permission.READ_WRITE || permission == Permission.WRITE)
                     && !acceptTypes.contains(MessageType.FIFO);
         }
 
-        /** @param route the topic's route as a broker registered it */
+        /**
+         * Converts the topic metadata that a broker registered with a name server to the topic's queues in that
+         * broker's group.
+         */
         public static TopicQueues of(BrokerGroup group, TopicRoute route) {
             return new TopicQueues(
                     group,

@@ -9,8 +9,9 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Chooses the broker groups of a new topic and the number of queues in each. Tools, name servers and brokers must reach
- * the same result independently, so the hash must never change.
+ * Chooses the broker groups of a new topic and the number of queues in each, by hashing the topic name with each group
+ * name. Tools, name servers and brokers must reach the same result independently, so the hash function must never
+ * change.
  */
 public final class TopicPlacementPolicy {
     private TopicPlacementPolicy() {}
@@ -28,7 +29,10 @@ public final class TopicPlacementPolicy {
                 .toList();
     }
 
-    /** Divides the queues evenly among the broker groups. The first groups get the remainder. */
+    /**
+     * Divides a topic's queues evenly among the broker groups, and returns the queue count of each group. If the
+     * division leaves a remainder, the first groups get one extra queue each.
+     */
     public static List<Integer> shares(int queues, int groups) {
         return IntStream.range(0, groups)
                 .mapToObj(group -> queues / groups + (group < queues % groups ? 1 : 0))
@@ -49,7 +53,8 @@ public final class TopicPlacementPolicy {
     }
 
     /**
-     * Hashes with FNV-1a followed by the SplitMix64 finalizer, because broker group names often differ in only one bit.
+     * Hashes a topic name together with a broker group name. FNV-1a is followed by the SplitMix64 finalizer to mix the
+     * bits well, because broker group names often differ in only one bit.
      */
     private static long hash(String topic, String group) {
         String both = topic + '\0' + group;

@@ -22,7 +22,11 @@ public final class TextFileDecoder {
 
     private TextFileDecoder() {}
 
-    /** @throws IOException if the file cannot be read or is not text */
+    /**
+     * Reads a text file in UTF-8 or UTF-16, and drops its byte order mark if it has one.
+     *
+     * @throws IOException if the file cannot be read or is not text
+     */
     public static String read(Path file) throws IOException {
         return decoded(toUtf8(Files.readAllBytes(file)), UTF_8)
                 .filter(text -> text.indexOf(0) < 0)
@@ -30,7 +34,8 @@ public final class TextFileDecoder {
     }
 
     /**
-     * Converts the bytes to UTF-8 without a byte order mark. Binary data and other encodings are returned unchanged.
+     * Converts UTF-8 or UTF-16 text to UTF-8 without a byte order mark. Binary data and text in other encodings are
+     * returned unchanged.
      */
     public static byte[] toUtf8(byte[] saved) {
         int mark = UTF_8_MARK.length;
@@ -58,8 +63,9 @@ public final class TextFileDecoder {
     }
 
     /**
-     * Returns whether the decoded text is mostly ASCII, as secrets and keys are. Almost any bytes are valid UTF-16, and
-     * random bytes can start like a byte order mark.
+     * Returns whether text that was decoded as UTF-16 is mostly ASCII, as secrets and keys are. This test is how UTF-16
+     * files are recognized, because almost any bytes decode as UTF-16 without error, and random bytes can start like a
+     * byte order mark.
      */
     private static boolean isMostlyAscii(String text) {
         return 2 * text.chars().filter(c -> c > 0 && c < 0x80).count() > text.length();

@@ -17,7 +17,11 @@ abstract class BaseTrustManager extends X509ExtendedTrustManager {
 
     abstract void checkClient(X509Certificate[] chain, String keyType) throws CertificateException;
 
-    /** @param engine the TLS engine, which provides the host name to verify */
+    /**
+     * Verifies the certificate chain that a server presented.
+     *
+     * @param engine the TLS engine, which provides the host name to verify
+     */
     abstract void checkServer(X509Certificate[] chain, String keyType, Optional<SSLEngine> engine)
             throws CertificateException;
 
@@ -77,8 +81,9 @@ abstract class BaseTrustManager extends X509ExtendedTrustManager {
     }
 
     /**
-     * Returns no issuers. A client withholds its certificate if the list is nonempty and lacks its issuer, and servers
-     * may have self-signed certificates.
+     * Returns an empty list of accepted issuers, so that TLS clients always send their certificate. A client withholds
+     * its certificate if the list is nonempty and lacks that certificate's issuer, which would happen to cluster
+     * members with self-signed certificates.
      */
     @Override
     public X509Certificate[] getAcceptedIssuers() {

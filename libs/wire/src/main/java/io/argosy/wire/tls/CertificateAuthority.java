@@ -61,7 +61,11 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
         return new CertificateAuthority(content.key(), content.chain().get(0));
     }
 
-    /** @throws GeneralSecurityException if this JDK lacks elliptic curves */
+    /**
+     * Creates a CA with a new key and the default common name.
+     *
+     * @throws GeneralSecurityException if this JDK lacks elliptic curves
+     */
     public static CertificateAuthority create(Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
         return create(NAME, now, valid, random);
@@ -83,6 +87,8 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
     }
 
     /**
+     * Issues a certificate for a server.
+     *
      * @param host the name or address at which clients reach the server; the certificate is also valid for localhost
      */
     public IssuedCertificate forServer(String host, Instant now, Duration valid, SecureRandom random)

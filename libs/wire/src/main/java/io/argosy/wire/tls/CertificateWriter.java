@@ -43,12 +43,19 @@ record CertificateWriter(
         return DerEncoder.sequence(DerEncoder.identifier(identifier), DerEncoder.octets(content));
     }
 
-    /** Encodes a critical extension, which a verifier must understand. */
+    /**
+     * Encodes an X.509 extension that is marked as critical, which makes a verifier reject the certificate if it does
+     * not understand the extension.
+     */
     static byte[] critical(String identifier, byte[] content) {
         return DerEncoder.sequence(DerEncoder.identifier(identifier), DerEncoder.yes(), DerEncoder.octets(content));
     }
 
-    /** @throws GeneralSecurityException if this JDK lacks elliptic curves */
+    /**
+     * Encodes the certificate and signs it with the issuer's private key.
+     *
+     * @throws GeneralSecurityException if this JDK lacks elliptic curves
+     */
     X509Certificate sign(PrivateKey issuerKey, SecureRandom random) throws GeneralSecurityException {
         byte[] toBeSigned = DerEncoder.sequence(
                 DerEncoder.tagged(VERSION_TAG, DerEncoder.integer(BigInteger.TWO)),

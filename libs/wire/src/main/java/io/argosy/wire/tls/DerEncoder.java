@@ -62,16 +62,24 @@ final class DerEncoder {
                 (shortYear ? text.substring(2) : text).getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** @param unusedBits the number of unused bits in the last byte */
+    /**
+     * Encodes a DER bit string.
+     *
+     * @param unusedBits the number of unused bits in the last byte
+     */
     static byte[] bits(int unusedBits, byte[] content) {
         return tagged(BIT_STRING, new byte[] {(byte) unusedBits}, content);
     }
 
-    /** @param dotted an object identifier such as {@code 2.5.4.3} */
+    /**
+     * Encodes an ASN.1 object identifier (OID).
+     *
+     * @param dotted the identifier in dotted form, such as {@code 2.5.4.3}
+     */
     static byte[] identifier(String dotted) {
         String[] arcs = dotted.split("\\.", -1);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        // DER encodes the first two arcs as one number.
+        // DER encodes the first two components of an object identifier as one number.
         base128(out, new BigInteger(arcs[0]).multiply(BigInteger.valueOf(40)).add(new BigInteger(arcs[1])));
         for (int i = 2; i < arcs.length; i++) {
             base128(out, new BigInteger(arcs[i]));
@@ -79,7 +87,10 @@ final class DerEncoder {
         return tagged(OBJECT_IDENTIFIER, out.toByteArray());
     }
 
-    /** Writes seven bits per byte, most significant first, and sets the high bit of every byte except the last. */
+    /**
+     * Writes a number in base 128: seven bits per byte, most significant first, with the high bit set in every byte
+     * except the last.
+     */
     private static void base128(ByteArrayOutputStream out, BigInteger value) {
         for (int group = Math.max(0, value.bitLength() - 1) / 7; group >= 0; group--) {
             int bits = value.shiftRight(7 * group).intValue() & 0x7f;

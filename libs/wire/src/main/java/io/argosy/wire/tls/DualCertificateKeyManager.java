@@ -19,8 +19,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key manager that presents either the cluster certificate or a CA-issued certificate. A server presents the kind
- * that the caller requests through SNI, and a caller presents the kind that the server can verify.
+ * A key manager that presents one of two certificates: the self-signed cluster certificate, which proves knowledge of
+ * the cluster secret, or a CA-issued certificate. A TLS server presents the kind that the client requests through SNI.
+ * A TLS client presents the kind that the server can verify.
  */
 final class DualCertificateKeyManager extends X509ExtendedKeyManager {
 
@@ -35,8 +36,8 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
         }
 
         /**
-         * Returns a client TLS context that uses SNI to ask the server for this kind of certificate. Servers with a
-         * single certificate ignore the request.
+         * Returns a client TLS context that uses SNI to ask the server for this kind of certificate (CA-issued, or
+         * derived from the cluster secret). Servers with a single certificate ignore the request.
          */
         SslContext requestedBy(SslContext client) {
             return new DelegatingSslContext(client) {
@@ -67,7 +68,11 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
     private final PemFiles.Content issued;
     private final Kind defaultKind;
 
-    /** @param defaultKind the kind that a server presents to callers that request neither kind */
+    /**
+     * Creates a key manager with a certificate derived from the cluster secret and a CA-issued certificate.
+     *
+     * @param defaultKind the certificate that a server presents if the client does not request one through SNI
+     */
     DualCertificateKeyManager(Supplier<PemFiles.Content> marked, PemFiles.Content issued, Kind defaultKind) {
         this.marked = marked;
         this.issued = issued;

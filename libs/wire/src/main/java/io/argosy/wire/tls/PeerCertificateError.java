@@ -3,8 +3,8 @@ package io.argosy.wire.tls;
 import java.util.Optional;
 
 /**
- * Distinguishes an invalid peer certificate from a wrong cluster secret, because both fail a call with the same status
- * code.
+ * Tells whether a call to another server failed because of an invalid certificate rather than a wrong cluster secret.
+ * It inspects the error message, because both failures have the same gRPC status code.
  */
 public final class PeerCertificateError {
 

@@ -14,9 +14,10 @@ import java.util.Optional;
 public record PeerFiles(PemFiles own, Path authority) {
 
     /**
-     * Returns why servers that trust the same CA would reject this certificate, or empty if they would accept it.
+     * Returns why other servers that trust the same CA would reject this server's certificate, or empty if they would
+     * accept it.
      *
-     * @param host the host at which they reach this server, or empty to skip host name verification
+     * @param host the host at which other servers reach this server, or empty to skip host name verification
      */
     public Optional<String> rejection(Optional<String> host) throws IOException, GeneralSecurityException {
         return TlsHandshakeDryRun.rejection(

@@ -88,7 +88,8 @@ public final class PeerTls {
     }
 
     /**
-     * Creates an instance with a newly generated cluster certificate.
+     * Creates the TLS setup between servers, with a newly generated self-signed certificate that proves knowledge of
+     * the cluster secret.
      *
      * @param keys the keys derived from the cluster secrets; two peers need one key in common
      */
@@ -100,16 +101,17 @@ public final class PeerTls {
         }
     }
 
-    /** Creates an instance with a single key, for a standalone server. */
+    /** Creates the TLS setup of a standalone server, whose self-signed certificate is derived from a single key. */
     public static PeerTls of(byte[] key, SecureRandom random) {
         return of(List.of(key), random);
     }
 
     /**
-     * Creates an instance with CA-issued certificates.
+     * Creates the TLS setup between servers with CA-issued certificates.
      *
-     * @param use whether to also accept cluster certificates, from peers that are not yet configured with the CA
-     * @throws GeneralSecurityException if the files are invalid
+     * @param use whether to also accept self-signed certificates derived from the cluster secret, which peers present
+     *     until they are configured with the CA
+     * @throws GeneralSecurityException if the certificate files are invalid
      */
     public static PeerTls of(List<byte[]> keys, PeerFiles files, TlsUse use, SecureRandom random)
             throws IOException, GeneralSecurityException {
@@ -137,7 +139,7 @@ public final class PeerTls {
                 PemCodec.certificates(files.get().authority(), texts.get(2))));
     }
 
-    /** Replaces the keys for new connections. */
+    /** Replaces the keys derived from the cluster secrets. Only new connections use the new keys. */
     public synchronized void updateKeys(List<byte[]> changed) {
         try {
             keys = make(changed, issued);
@@ -148,7 +150,8 @@ public final class PeerTls {
     }
 
     /**
-     * Returns the fingerprints of the accepted secrets, with the newest last. The fingerprints are safe to disclose.
+     * Returns the fingerprints of the cluster secrets that this server accepts, with the newest last. The fingerprints
+     * are safe to disclose.
      */
     public List<ByteString> secretNames() {
         return keys.mark.fingerprints();
@@ -220,42 +223,48 @@ public final class PeerTls {
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Returns an action that closes the connection with these attributes, which must belong to a peer listener. */
+    /**
+     * Returns an action that closes the gRPC connection with these attributes. The connection must have been accepted
+     * on the port for other servers and tools.
+     */
     public static Runnable closerOf(Attributes attributes) {
         return PeerTlsNegotiator.closerOf(attributes);
     }
 
     /**
-     * Removes the time and byte limits for unauthenticated connections from the connection with these attributes,
-     * because its caller has proved that it knows the cluster secret.
+     * Marks the gRPC connection with these attributes as authenticated, after its caller has proved that it knows the
+     * cluster secret. This lifts the limits on lifetime and received bytes that apply to unauthenticated connections.
      */
     public static void authenticated(Attributes attributes) {
         PeerTlsNegotiator.authenticated(attributes);
     }
 
-    /** Enables TLS on a channel to another server's peer port. */
+    /** Enables TLS on a channel that connects to another server's peer port, which carries traffic between servers. */
     public void on(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
                 channel, new OutboundNegotiator.Factory(() -> keys.asClient, true));
     }
 
-    /** Enables TLS on a channel to another server's client port, and requests that server's cluster certificate. */
+    /**
+     * Enables TLS on a channel that connects to another server's client port. The channel asks that server for the
+     * certificate derived from the cluster secret, instead of the one that it shows to clients.
+     */
     public void onClientPort(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
                 channel, new OutboundNegotiator.Factory(() -> keys.toClientPorts, false));
     }
 
     /**
-     * Returns the TLS settings of a client port, which presents the given certificate to clients and the cluster
-     * certificate to other servers.
+     * Returns the TLS settings of the port for clients. The port presents the given certificate to clients, and the
+     * certificate derived from the cluster secret to other servers.
      */
     public SslContextBuilder clientPort(Content shown) {
         return SslContextBuilder.forServer(new DualCertificateKeyManager(() -> keys.marked, shown, Kind.ISSUED));
     }
 
     /**
-     * Makes a client port request client certificates, and reject certificates that are from neither the given CAs nor
-     * this cluster.
+     * Makes the port for clients request a client certificate. A certificate is rejected unless one of the given CAs
+     * issued it or it is derived from the cluster secret.
      */
     public void trustUsers(SslContextBuilder clientPort, List<X509Certificate> authorities)
             throws GeneralSecurityException {
@@ -269,7 +278,10 @@ public final class PeerTls {
                 .flatMap(UserCertTrustManager::commonName);
     }
 
-    /** Returns whether the caller presented a cluster certificate. */
+    /**
+     * Returns whether the caller is a server of this cluster, which it shows by presenting a certificate derived from
+     * the cluster secret.
+     */
     public boolean isServer(SSLSession session) {
         return UserCertTrustManager.presented(session).filter(this::isServer).isPresent();
     }
@@ -279,9 +291,10 @@ public final class PeerTls {
     }
 
     /**
-     * Verifies the client port of another server. A server of the previous release ignores the request for its cluster
-     * certificate, so any certificate is accepted until that server has presented a cluster certificate once. This
-     * exception is needed only while the previous release is supported.
+     * Verifies the certificate on another server's client port, which should be a cluster certificate (one derived from
+     * the cluster secret). Servers of the previous release cannot present one on that port, so any certificate is
+     * accepted from a server until it has presented a cluster certificate once. This exception is needed only while the
+     * previous release is supported.
      */
     private final class ClientPortTrust extends BaseTrustManager {
 
@@ -339,7 +352,10 @@ public final class PeerTls {
             }
         }
 
-        /** Returns a negotiator for the current context, which checks host names against the name that was dialed. */
+        /**
+         * Returns a TLS negotiator that uses the current certificates, and verifies the server's host name against the
+         * name that this client connected to.
+         */
         private InternalProtocolNegotiator.ProtocolNegotiator now() {
             return InternalProtocolNegotiators.tls(context.get(), null, null);
         }

@@ -24,9 +24,10 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol negotiator of the port for servers and tools. It requires TLS, and applies the limits of
- * {@link PreAuthConnectionLimiter} until the caller has authenticated, either with a cluster certificate or with the challenge that
- * follows the handshake. A CA-issued certificate alone is not enough, because the CA may also sign for other parties.
+ * The protocol negotiator of the port for other servers and tools. It requires TLS, and applies the limits of
+ * {@link PreAuthConnectionLimiter} until the caller has proved that it knows the cluster secret. The proof is either a
+ * certificate derived from that secret, or a challenge-response exchange after the handshake. A CA-issued certificate
+ * alone is not enough, because the CA may also sign for other parties.
  */
 final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
 
@@ -62,8 +63,8 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
     }
 
     /**
-     * Removes the time and byte limits for unauthenticated connections from a connection whose caller has proved that
-     * it knows the cluster secret.
+     * Marks a connection as authenticated, after its caller has proved that it knows the cluster secret. This lifts the
+     * limits on lifetime and received bytes that apply to unauthenticated connections.
      */
     static void authenticated(Attributes attributes) {
         callerOf(attributes).authenticated();
@@ -88,7 +89,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
             cause = cause.getCause();
         }
         String text = cause.getMessage() == null ? cause.toString() : cause.getMessage();
-        // The message may quote an untrusted certificate.
+        // Replace unprintable characters, because the error message may quote an untrusted certificate.
         String shown = text.replaceAll("[^\\x20-\\x7e]", "?");
         return "the TLS handshake failed: " + shown.substring(0, Math.min(REASON_CHARS_MAX, shown.length()));
     }

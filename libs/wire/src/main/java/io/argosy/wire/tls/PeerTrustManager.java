@@ -11,8 +11,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * The trust manager for other servers and tools. It accepts CA-issued certificates and, optionally, cluster
- * certificates.
+ * Verifies the certificates of other servers and of tools. It accepts CA-issued certificates and, optionally,
+ * self-signed certificates derived from the cluster secret.
  */
 final class PeerTrustManager extends BaseTrustManager {
 

@@ -27,19 +27,23 @@ public record PemFiles(Path certificateChain, Path key) {
         }
     }
 
-    /** Returns the pair of files, or empty unless both paths are given. */
+    /** Combines the paths of a certificate chain and its key, or returns empty if either path is missing. */
     public static Optional<PemFiles> of(Optional<Path> certificateChain, Optional<Path> key) {
         return certificateChain.flatMap(chain -> key.map(its -> new PemFiles(chain, its)));
     }
 
-    /** @throws GeneralSecurityException if a file is invalid, or the key does not match the certificate */
+    /**
+     * Reads and parses the certificate chain and the private key.
+     *
+     * @throws GeneralSecurityException if a file is invalid, or the key does not match the certificate
+     */
     public Content read() throws IOException, GeneralSecurityException {
         return content(text(certificateChain), text(key));
     }
 
     /**
-     * Returns why clients that trust the issuer and verify host names would reject the certificate at this host, or
-     * empty if they would accept it.
+     * Returns why a client that connects to the given host would reject this certificate, or empty if it would accept
+     * it. The client is assumed to trust the issuer and to verify host names.
      */
     public Optional<String> rejectionAt(String host) throws IOException, GeneralSecurityException {
         Content content = read();

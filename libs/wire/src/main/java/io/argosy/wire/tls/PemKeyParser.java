@@ -24,7 +24,10 @@ final class PemKeyParser {
     private static final Pattern BLOCK =
             Pattern.compile("-BEGIN ([^-\\r\\n]*)PRIVATE KEY-+\\s(.*?)-+END ", Pattern.DOTALL);
 
-    /** Marks a password-protected key, in the block type or in the headers of the older formats. */
+    /**
+     * The word that identifies a password-protected key. It appears in the PEM block type for PKCS #8, and in the
+     * block's headers for the older RSA and EC formats.
+     */
     private static final String ENCRYPTED = "ENCRYPTED";
 
     private static final byte[] NO_PARAMETERS = {0x05, 0x00};

@@ -12,9 +12,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the number, lifetime and received bytes of the unauthenticated connections on a peer port. When the limit is
- * reached, a new connection evicts the oldest. Cluster members authenticate within milliseconds, so other callers
- * cannot lock them out. Thread-safe.
+ * Limits the number, lifetime and received bytes of the unauthenticated connections on the port for other servers. When
+ * the maximum number is reached, a new connection evicts the oldest one. Cluster members authenticate within
+ * milliseconds, before they can be evicted, so other callers cannot lock them out. Thread-safe.
  */
 final class PreAuthConnectionLimiter {
 
@@ -26,7 +26,10 @@ final class PreAuthConnectionLimiter {
      */
     static final int BYTES_MAX = 16 << 10;
 
-    /** The time allowed for the TLS handshake and, if the caller has no cluster certificate, for authentication. */
+    /**
+     * The time after which a connection that is still unauthenticated is closed. It covers the TLS handshake and any
+     * authentication exchange that follows the handshake.
+     */
     static final long SECONDS_MAX = 20;
 
     /** The unauthenticated connections in order of arrival. Guarded by the set itself. */
@@ -55,7 +58,10 @@ final class PreAuthConnectionLimiter {
         }
     }
 
-    /** Enforces the limits on one connection. It must be the first handler in the pipeline. */
+    /**
+     * Closes one unauthenticated connection if it stays open too long or sends too many bytes. This must be the first
+     * handler in the Netty pipeline.
+     */
     final class ConnectionGuard extends ChannelInboundHandlerAdapter {
 
         private volatile Optional<ChannelHandlerContext> connection = Optional.empty();
@@ -70,7 +76,9 @@ final class PreAuthConnectionLimiter {
             add(this);
         }
 
-        /** Cancels the timeout, because the connection has authenticated or closed. */
+        /**
+         * Cancels the authentication timeout. This handler is removed when the connection has authenticated or closed.
+         */
         @Override
         public void handlerRemoved(ChannelHandlerContext context) {
             timeUp.ifPresent(timer -> timer.cancel(false));
@@ -78,8 +86,9 @@ final class PreAuthConnectionLimiter {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            // Check the limit before adding this read's bytes. The read that completes the handshake may also contain
-            // application data, which must not cause a rejection.
+            // Compare the byte count with the limit for unauthenticated connections before adding this read's bytes.
+            // The read that completes the TLS handshake may also contain application data, which must not cause a
+            // rejection.
             if (bytes > BYTES_MAX) {
                 ReferenceCountUtil.release(message);
                 end();
@@ -90,8 +99,8 @@ final class PreAuthConnectionLimiter {
         }
 
         /**
-         * Removes the time and byte limits from this connection, because it has authenticated. This takes effect
-         * immediately if called on the connection's event loop. Repeated calls have no effect.
+         * Marks this connection as authenticated, which lifts the limits on its lifetime and received bytes. This takes
+         * effect immediately if called on the connection's event loop. Repeated calls have no effect.
          */
         void authenticated() {
             remove(this);
@@ -111,7 +120,8 @@ final class PreAuthConnectionLimiter {
         }
 
         /**
-         * Closes an unauthenticated connection immediately, and an authenticated connection after its in-flight calls.
+         * Closes the connection: immediately if it is unauthenticated, and otherwise after its in-flight calls have
+         * finished.
          */
         void end() {
             connection.ifPresent(context -> {

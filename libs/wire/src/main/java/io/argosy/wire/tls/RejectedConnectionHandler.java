@@ -27,7 +27,7 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
     private int skippedBytes = PREFACE_BYTES;
     private boolean greeted;
 
-    /** @param reason the error message, in ASCII */
+    /** Creates a handler that fails every gRPC call with the given error message, which must be ASCII. */
     RejectedConnectionHandler(String reason) {
         this.reason = reason;
     }
@@ -76,8 +76,8 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
     }
 
     /**
-     * Writes an HPACK string. A length below 127 takes 7 bits, and the rest of a larger length follows in 7-bit groups,
-     * least significant first.
+     * Writes an HPACK string: its length, followed by its characters. A length below 127 takes one byte. A larger
+     * length is written as 127, followed by the excess in 7-bit groups, least significant first.
      */
     private static void text(ByteBuf out, String text) {
         int more = text.length() - 127;

@@ -26,16 +26,19 @@ import javax.net.ssl.SSLEngine;
 final class SecretBoundCertificates {
 
     /**
-     * The OIDs of the certificate extensions that hold an HMAC, one for each key derived from the cluster secret file.
-     * There are up to three keys if that file has a byte order mark. The OIDs are UUID-based, which needs no
-     * registration (ITU-T X.667).
+     * The OIDs of the certificate extensions that hold an HMAC of the certificate's public key. A certificate has one
+     * such extension for each key derived from the cluster secret file, which yields up to three keys if it has a byte
+     * order mark. The OIDs are UUID-based and so need no registration (ITU-T X.667).
      */
     private static final List<String> EXTENSIONS = List.of(
             "2.25.70934215821370920908657397692670479290",
             "2.25.70934215821370920908657397692670479291",
             "2.25.70934215821370920908657397692670479292");
 
-    /** An arbitrary issue date, because dates are not checked. */
+    /**
+     * The issue date of the generated certificates. The value is arbitrary, because the dates of these certificates are
+     * never checked.
+     */
     private static final Instant MADE = Instant.parse("2026-01-01T00:00:00Z");
 
     private static final int NAME_BYTES = 8;
@@ -47,8 +50,8 @@ final class SecretBoundCertificates {
     }
 
     /**
-     * Returns a fingerprint of each key, in order, by which operators tell the keys apart. A fingerprint reveals
-     * nothing about its key.
+     * Returns a fingerprint of each key derived from the cluster secrets, in the order of the keys, so that operators
+     * can tell the secrets apart. A fingerprint reveals nothing about its key.
      */
     List<ByteString> fingerprints() {
         byte[] what = "name of this key".getBytes(StandardCharsets.US_ASCII);
@@ -83,7 +86,10 @@ final class SecretBoundCertificates {
         }
     }
 
-    /** Returns whether a process of this cluster created the certificate. */
+    /**
+     * Returns whether a process of this cluster created the certificate, which is the case if the certificate contains
+     * an HMAC of its public key made with a key from the cluster secret.
+     */
     boolean isMarked(X509Certificate certificate) {
         List<byte[]> shown = marks(certificate);
         return keys.stream()
@@ -98,7 +104,10 @@ final class SecretBoundCertificates {
                 .toList();
     }
 
-    /** Returns a handshake failure with a gRPC status as its cause, which gRPC then reports to the calls. */
+    /**
+     * Returns an exception that fails the TLS handshake. Its cause is the given gRPC status, which gRPC then reports to
+     * the calls on that connection.
+     */
     static CertificateException rejection(Status status, String reason) {
         return new CertificateException(reason, status.withDescription(reason).asRuntimeException());
     }

@@ -42,7 +42,11 @@ public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate)
         return create(name, now, random, key -> List.of(extension));
     }
 
-    /** @param extensions computes the certificate's extensions from the new public key */
+    /**
+     * Generates a key pair and a self-signed certificate for it.
+     *
+     * @param extensions computes the certificate's extensions from the new public key
+     */
     static SelfSignedCertificate create(
             String name, Instant now, SecureRandom random, Function<PublicKey, List<byte[]>> extensions)
             throws GeneralSecurityException {

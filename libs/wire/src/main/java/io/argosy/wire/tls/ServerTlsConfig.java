@@ -28,12 +28,15 @@ public record ServerTlsConfig(
 
     public static final ServerTlsConfig DEFAULT = new ServerTlsConfig(Optional.empty(), TlsUse.REQUIRED);
 
-    /** Creates settings that use self-signed cluster certificates between servers. */
+    /**
+     * Creates settings in which servers authenticate each other with self-signed certificates derived from the cluster
+     * secret.
+     */
     public ServerTlsConfig(Optional<PemFiles> files, Optional<Path> authority, TlsUse clients, TlsUse peers) {
         this(files, authority, clients, peers, Optional.empty());
     }
 
-    /** Creates settings that also allow plaintext clients. */
+    /** Creates settings that accept clients with or without TLS, and request no client certificates. */
     public ServerTlsConfig(Optional<PemFiles> files, TlsUse peers) {
         this(files, Optional.empty(), TlsUse.PREFERRED, peers);
     }

@@ -12,7 +12,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Detects the protocol of a connection from its first byte: 0x16 for a TLS handshake, the letter P for HTTP/2, and 0
- * for a remoting frame. Any other byte is treated as plaintext HTTP/2, whose handler then closes the connection.
+ * for RocketMQ's remoting protocol. Any other byte is treated as plaintext HTTP/2, whose handler then closes the
+ * connection.
  */
 public abstract class TlsDetector extends ByteToMessageDecoder {
 
@@ -31,7 +32,8 @@ public abstract class TlsDetector extends ByteToMessageDecoder {
     protected abstract void onDetected(ChannelHandlerContext channel, boolean encrypted);
 
     /**
-     * Handles a connection that starts with a zero byte, as every remoting frame below 16 MiB does.
+     * Handles a connection that starts with a zero byte, as every frame of RocketMQ's remoting protocol below 16 MiB
+     * does.
      *
      * @return false to treat the connection as plaintext HTTP/2 instead
      */

@@ -28,6 +28,8 @@ final class TlsHandshakeDryRun {
     private TlsHandshakeDryRun() {}
 
     /**
+     * Runs an in-memory TLS handshake with the given certificate, to find out whether the other side would reject it.
+     *
      * @param authorities the CA certificates that the other side trusts
      * @param host the host name to verify, or empty to skip host name verification
      * @param mutual whether the certificate is also checked as a client certificate

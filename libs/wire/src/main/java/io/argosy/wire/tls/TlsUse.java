@@ -1,14 +1,18 @@
 package io.argosy.wire.tls;
 
 /**
- * Whether a server requires or only prefers its TLS setting: TLS itself for clients, and a CA-issued certificate for
- * peers.
+ * How strictly a server enforces a TLS setting. For clients, the setting is the use of TLS at all. For other servers
+ * (peers), the setting is the use of a CA-issued certificate.
  */
 public enum TlsUse {
     /**
-     * Also accepts clients without TLS, or peers without a CA-issued certificate. Peers without TLS are never accepted.
+     * The lenient mode: clients may connect without TLS, and other servers without a CA-issued certificate. Other
+     * servers must always use TLS.
      */
     PREFERRED,
-    /** Rejects clients without TLS, or peers without a CA-issued certificate if a CA is configured. */
+    /**
+     * The strict mode: clients must use TLS, and other servers must present a CA-issued certificate if a CA is
+     * configured.
+     */
     REQUIRED
 }

@@ -22,7 +22,11 @@ final class UserCertTrustManager extends BaseTrustManager {
     private final X509ExtendedTrustManager authority;
     private final Predicate<X509Certificate> isServer;
 
-    /** @param isServer tests whether a certificate belongs to a server of this cluster */
+    /**
+     * Creates a trust manager that accepts user certificates from the given CAs.
+     *
+     * @param isServer tests whether a certificate belongs to a server of this cluster, in which case it needs no CA
+     */
     UserCertTrustManager(List<X509Certificate> authorities, Predicate<X509Certificate> isServer)
             throws GeneralSecurityException {
         this.authority = BaseTrustManager.of(authorities);

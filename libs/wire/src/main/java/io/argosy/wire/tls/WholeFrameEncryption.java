@@ -19,8 +19,8 @@ final class WholeFrameEncryption extends Http2ConnectionAdapter {
     }
 
     /**
-     * Enables whole-frame encryption on the connection. It takes effect with the first RPC, because gRPC gives no
-     * earlier access to its TLS handler.
+     * Makes the connection encrypt each HTTP/2 frame into a single buffer. The setting takes effect with the first RPC,
+     * because gRPC gives no earlier access to its TLS handler.
      */
     static void install(Http2ConnectionHandler http2) {
         http2.connection().addListener(new WholeFrameEncryption(http2));
