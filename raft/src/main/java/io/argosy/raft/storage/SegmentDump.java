@@ -13,7 +13,9 @@ import java.util.function.Consumer;
 /** Lists the raw contents of one segment file for diagnostic tools. Needs no open store and changes nothing. */
 public final class SegmentDump {
 
-    /** An item found in the file. Items are reported in file order. */
+    /**
+     * An item found in a segment file, such as a header, a log entry or corrupt data. Items are reported in file order.
+     */
     public sealed interface DumpItem {
         long position();
     }
@@ -21,11 +23,15 @@ public final class SegmentDump {
     /** The segment header. */
     public record FileHeader(long position, long firstIndex, long epoch, long prevTerm) implements DumpItem {}
 
-    /** A record header, which is followed by the record's entries. */
+    /**
+     * The header of a record, which is a batch of log entries written together. The entries follow as separate items.
+     */
     public record RecordHead(long position, long firstIndex, long lastIndex, long term, int bytes)
             implements DumpItem {}
 
-    /** A truncation record, which invalidates the earlier entries at and after the index. */
+    /**
+     * A record of a log truncation. It invalidates the entries from {@code fromIndex} on that precede it in the file.
+     */
     public record Truncation(long position, long fromIndex) implements DumpItem {}
 
     /** An intact log entry. */

@@ -8,10 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rewrites a range of a segment with its current bytes, to make sure that it is durable. A power loss during the
- * rewrite could destroy a sector that was durable, so the bytes are first saved to a separate file, from which the next
- * startup finishes the rewrite. That copy never becomes stale, because segments are not modified in place. The layout
- * is in {@code package-info}.
+ * Rewrites a range of a segment file with its current bytes, to make sure that the range is durable. A power loss
+ * during the rewrite could destroy a sector that was already durable. The bytes are therefore first saved to a backup
+ * file, from which the next startup finishes the rewrite. The backup never becomes stale, because segments are not
+ * modified in place. Its layout is in {@code package-info}.
  */
 final class SegmentDurabilityRewriter {
 
@@ -25,7 +25,7 @@ final class SegmentDurabilityRewriter {
 
     private SegmentDurabilityRewriter() {}
 
-    /** Rewrites the byte range, which is durable on return. */
+    /** Writes a byte range of the segment file back in place and fsyncs it, so that the range is durable on return. */
     static void run(Disk disk, Path folder, Disk.DiskFile file, long epoch, long from, long to) throws IOException {
         ByteBuffer aside = ByteBuffer.allocate(HEAD_BYTES + (int) Math.min(BYTES_MAX, Math.max(0, to - from)) + 4);
         long at = from;
@@ -63,7 +63,8 @@ final class SegmentDurabilityRewriter {
     }
 
     /**
-     * Returns the saved copy of an interrupted rewrite. Call {@link #finish} for each segment, then {@link #discard}.
+     * Returns the backup file's contents if a crash interrupted a rewrite. The caller then calls {@link #finish} for
+     * each segment, and finally {@link #discard}.
      */
     static Optional<ByteBuffer> interrupted(Disk disk, Path folder) throws IOException {
         Path path = folder.resolve(NAME);
@@ -79,7 +80,10 @@ final class SegmentDurabilityRewriter {
         return whole ? Optional.of(found) : Optional.empty();
     }
 
-    /** Completes the interrupted rewrite if it belongs to the segment with this epoch. */
+    /**
+     * Completes a rewrite that a crash interrupted, if the backup was taken from this segment file. The file is
+     * identified by its epoch, a random ID in its header.
+     */
     static void finish(ByteBuffer interrupted, Disk.DiskFile file, long epoch) throws IOException {
         long at = interrupted.getLong(12);
         int count = interrupted.getInt(20);

@@ -18,11 +18,11 @@ record SegmentHeader(
         long epoch, long firstIndex, long prevTerm, PreviousSegment before, Optional<IndexedMembership> config) {
 
     /**
-     * The state of the previous segment at the time when this segment was created.
+     * The state of the preceding segment file at the time when this segment was created.
      *
-     * @param epoch the previous segment's epoch, or 0 if there is none
-     * @param chain the checksum of its last record header
-     * @param cuts its truncations
+     * @param epoch the random ID of the preceding segment, or 0 if there is none
+     * @param chain the checksum of the preceding segment's last record header
+     * @param cuts a summary of the log truncations recorded in the preceding segment
      */
     record PreviousSegment(long epoch, int chain, SegmentRecordHeader.TruncationSummary cuts) {
         static final PreviousSegment NONE = new PreviousSegment(0, 0, SegmentRecordHeader.TruncationSummary.NONE);
@@ -32,7 +32,7 @@ record SegmentHeader(
     }
 
     static final int COPY_BYTES = 4096;
-    /** The size of both header copies, which is the position of the first record. */
+    /** The combined size of the two copies of the header that start a segment file. The first record begins here. */
     static final int BYTES = 2 * COPY_BYTES;
 
     private static final int MAGIC = 0x41524753;
@@ -40,7 +40,10 @@ record SegmentHeader(
     private static final int FIXED_BYTES =
             4 + 4 + 8 + 8 + 8 + 8 + 4 + SegmentRecordHeader.TruncationSummary.BYTES + 8 + 4;
 
-    /** Returns whether this is a replacement segment, which was fully durable before it was renamed into place. */
+    /**
+     * Returns whether this segment was written to replace a corrupt or missing one. Such a segment was fully durable
+     * before it was renamed into place.
+     */
     boolean isReplacement() {
         return before.equals(PreviousSegment.WRITTEN_WHOLE);
     }

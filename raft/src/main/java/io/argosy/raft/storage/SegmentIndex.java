@@ -22,11 +22,13 @@ final class SegmentIndex {
     private long[] breaks = new long[0];
 
     /**
-     * The result of a lookup: the log index and file position at which to start reading, and the log index before which
-     * to stop.
+     * The result of looking up an entry in the sparse index.
      *
+     * @param index the log index at which to start reading, at or before the requested entry
+     * @param position the file position of {@code index}
+     * @param endIndex the first log index that cannot be reached by reading forward from there
      * @param nextIndex the next log index that the sparse index lists
-     * @param nextPosition the file position of {@code nextIndex}, before which the requested entry ends
+     * @param nextPosition the file position of {@code nextIndex}; the requested entry ends before it
      */
     record ReadPosition(long index, long position, long endIndex, long nextIndex, long nextPosition) {}
 
@@ -82,8 +84,8 @@ final class SegmentIndex {
     }
 
     /**
-     * Adds the discontinuities that a scan of the same segment found: the positions of entries that do not directly
-     * follow the previous entry in the file.
+     * Merges the result of a fresh scan of the same segment into this index. Copies only the positions of entries that
+     * do not directly follow the previous entry in the file, because readers cannot find those by scanning forward.
      */
     void mergeBreaks(SegmentIndex scanned) {
         long[][] found = scanned.copy();
@@ -133,8 +135,9 @@ final class SegmentIndex {
     }
 
     /**
-     * Decodes a sparse index as {@link SegmentIndexFile} wrote it: the given number of indexed positions, then a count
-     * and a list of the entries that do not directly follow their predecessor.
+     * Decodes a sparse index as {@link SegmentIndexFile} wrote it. First come {@code points} pairs of log index and
+     * file position. They are followed by a count and the indexes of the entries that are not adjacent to the previous
+     * entry in the file.
      */
     static SegmentIndex read(ByteBuffer in, int points) {
         SegmentIndex result = new SegmentIndex();

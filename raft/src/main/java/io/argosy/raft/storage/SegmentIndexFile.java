@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The index file of a sealed segment, which caches the result of scanning it to speed up startup. The segment is
- * scanned if the file is missing, fails its checksum, or does not match the adjacent segments.
+ * The index file of a sealed segment. It speeds up startup by caching the result of scanning the segment. If the index
+ * file is missing, fails its checksum, or does not match the adjacent segments, startup scans the segment instead.
  */
 record SegmentIndexFile(
         long epoch,

@@ -6,33 +6,37 @@ import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 
 /**
- * Preallocates the active segment by writing zeros ahead of the writer, so that a small fsync updates neither the file
- * size nor the block map (D13; this halves the measured latency). It stays well ahead of the write position, and skips
- * ranges that a fast writer has overtaken. It has its own file handle, so that its fsync does not consume an I/O error
- * that the writer must see. A reused file ({@link SpareSegmentPool}) needs no preallocation.
+ * Preallocates the active segment file by writing zeros ahead of the log writer. A small fsync then updates neither the
+ * file size nor the block map, which halves the measured latency (D13). The zeros stay well ahead of the write
+ * position, and ranges that a fast writer has already reached are skipped. A reused file ({@link SpareSegmentPool})
+ * needs no preallocation.
  *
- * <p>The monitor guards the chunk that is being zeroed. A writer that reaches that chunk must wait for it, which a
- * queue could not express.
+ * <p>This class has its own file handle, so that its fsync does not consume an I/O error that the log writer must see.
+ * It uses a monitor rather than a queue, because the log writer must block when it reaches the chunk that is being
+ * zeroed.
  */
 final class SegmentPreallocator implements Closeable {
 
     private static final int CHUNK_BYTES_MIN = 4 << 10;
     private static final int CHUNK_BYTES_MAX = 1 << 20;
-    /** The minimum distance from the write position at which zeros are written, in chunks: 4 MiB for 1 GiB segments. */
+    /**
+     * The minimum gap between the log's write position and the zeros being written, in chunks. The gap is 4 MiB for 1
+     * GiB segments.
+     */
     private static final int LEAD_CHUNKS = 4;
     /** How far ahead of the write position the file is preallocated, in chunks. */
     private static final int AHEAD_CHUNKS = 32;
     /**
-     * The bytes written between two preallocation steps above which preallocation pauses, because it does not help a
-     * fast writer. This equals 10 MiB/s.
+     * Preallocation pauses if more than this many bytes are appended between two of its periodic steps, which equals 10
+     * MiB/s. A writer that fast does not benefit from preallocation.
      */
     private static final int FAST_BYTES = 1 << 20;
     /**
-     * The number of preallocation steps, half a second in total, for which the write rate must stay low before
-     * preallocation resumes.
+     * After a burst of writes has paused preallocation, the write rate must stay low for this many periodic steps (half
+     * a second in total) before preallocation resumes.
      */
     private static final int REST_STEPS = 5;
-    /** The free space below which preallocation stops, so that the remaining space is left for entries. */
+    /** Preallocation stops when the free disk space falls below this, to leave the remaining space for log entries. */
     private static final long USABLE_BYTES_MIN = 512L << 20;
 
     private final Disk.DiskFile file;
@@ -59,7 +63,10 @@ final class SegmentPreallocator implements Closeable {
         this.chunkBytes = chunkBytes(limit);
     }
 
-    /** Announces a write up to the position, and waits if that range is being zeroed. */
+    /**
+     * Must be called before the log writer writes up to file position {@code to}. Blocks while zeros are being written
+     * before that position.
+     */
     synchronized void beforeWrite(long to) throws IOException {
         awaitClaim(to);
         writtenTo = Math.max(writtenTo, to);
@@ -67,9 +74,9 @@ final class SegmentPreallocator implements Closeable {
     }
 
     /**
-     * Runs a direct I/O write while no zeros are being written, because doing both at once can cause an I/O error. The
-     * page cache may manage adjacent pages as one unit. After a direct write, the kernel must drop that unit, and it
-     * reports an error if the zeros have made the unit dirty.
+     * Runs a direct I/O write while no preallocation zeros are being written, because doing both at once can cause an
+     * I/O error. After a direct write, the kernel must evict the affected pages from the page cache, possibly together
+     * with adjacent pages. It reports an error if the zeros have made one of those pages dirty.
      */
     synchronized void writeDirect(Disk.DiskFile writersFile, ByteBuffer blocks, long position) throws IOException {
         awaitClaim(Long.MAX_VALUE);
@@ -81,7 +88,9 @@ final class SegmentPreallocator implements Closeable {
         return position <= zeroedTo;
     }
 
-    /** Announces that the file will be truncated at the position, and waits for any chunk being zeroed. */
+    /**
+     * Must be called before the segment file is truncated to {@code to} bytes. Blocks while zeros are being written.
+     */
     synchronized void beforeTruncate(long to) throws IOException {
         awaitClaim(Long.MAX_VALUE);
         writtenTo = to;
@@ -89,10 +98,11 @@ final class SegmentPreallocator implements Closeable {
     }
 
     /**
-     * Zeroes one chunk if more space is needed and the writer is slow. A fast writer's large fsyncs gain little from
-     * preallocation, and every byte would be written twice.
+     * Preallocates one more chunk of the file by writing zeros, if the log writer will need it soon. Does nothing while
+     * the write rate is high, because large fsyncs gain little from preallocation and every byte would be written
+     * twice.
      *
-     * @return false if there is nothing to do until the writer advances
+     * @return false if there is nothing to do until the log writer advances
      */
     boolean step(ByteBuffer zeros, long usableBytes) throws IOException {
         long from;
@@ -139,7 +149,7 @@ final class SegmentPreallocator implements Closeable {
         return (position + chunkBytes - 1) / chunkBytes * chunkBytes;
     }
 
-    /** Waits until no chunk before the position is being zeroed. */
+    /** Waits until no zeros are being written before file position {@code to}. */
     private synchronized void awaitClaim(long to) throws IOException {
         while (claimFrom >= 0 && to > claimFrom) {
             try {

@@ -7,16 +7,19 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads entries from one segment, and verifies both checksums and the index of each entry. */
+/** Reads log entries from one segment file. Verifies each entry's header checksum, payload checksum and log index. */
 final class SegmentReader {
 
     private static final int FIRST_READ_BYTES_MIN = SegmentIndex.POINT_BYTES;
 
-    /** The maximum bytes between the entries of two records: a trailer, padding and a record header. */
+    /**
+     * The maximum distance in bytes from the last entry of one record (a batch of entries) to the first entry of the
+     * next. It consists of a record trailer, padding and a record header.
+     */
     private static final int EDGE_BYTES_MAX =
             SegmentRecordHeader.TRAILER_BYTES + SegmentRecordHeader.SECTOR_BYTES + SegmentRecordHeader.HEAD_BYTES;
 
-    /** Entries up to this far apart are fetched with a single read. */
+    /** Requested entries that are at most this many bytes apart in the file are fetched with a single read. */
     private static final long GAP_BYTES_MAX = 64 << 10;
 
     /**
@@ -48,7 +51,8 @@ final class SegmentReader {
 
     /** Reads consecutive entries into one shared buffer. Returns an empty list if the first entry is corrupt. */
     List<LogEntry> read(long fromIndex, int bytesMax, List<CorruptRange> damage) throws IOException {
-        // Read the segment's end before its sparse index, which the writer may already have extended beyond that end.
+        // Read the segment's last index and end position before using its sparse index, because the writer may
+        // concurrently extend the sparse index beyond them.
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
         SegmentIndex.ReadPosition place = segment.index.locate(fromIndex);
@@ -105,12 +109,14 @@ final class SegmentReader {
     }
 
     /**
-     * Reads the entries at the ascending indexes, stopping at the first that is outside this segment, does not fit into
-     * the buffer, or is corrupt. The result may be empty. The payloads are views of the buffer.
+     * Reads the entries whose log indexes are in the given ascending range of {@code indexes}. Stops at the first entry
+     * that is outside this segment, does not fit into the buffer {@code room}, or is corrupt, so the result may be
+     * empty. The returned payloads are views of {@code room}.
      */
     List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room, List<CorruptRange> damage)
             throws IOException {
-        // Read the segment's end before its sparse index, which the writer may already have extended beyond that end.
+        // Read the segment's last index and end position before using its sparse index, because the writer may
+        // concurrently extend the sparse index beyond them.
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
         // Use direct I/O only for sealed segments, because a direct read of the active segment would block the writer.
@@ -141,8 +147,8 @@ final class SegmentReader {
                 if (!result.isEmpty()) {
                     break;
                 }
-                // The range up to the next indexed position is larger than the buffer. Fill the buffer, and return only
-                // the entries that fit completely.
+                // The file range known to contain the requested entry is larger than the buffer. Read as much as fits,
+                // and return only the entries that were read completely.
                 groupEnd = place.position() + room.remaining();
                 while (groupTo < to && indexes[groupTo] < endIndex) {
                     groupTo++;
@@ -163,9 +169,9 @@ final class SegmentReader {
     }
 
     /**
-     * Finds an entry's exact file position by skipping from header to header, if the positions in the sparse index are
-     * far apart. That can happen after a restart, when the index may list only the start of each record and none of its
-     * entries.
+     * Narrows a sparse index lookup to the entry's exact file position by skipping from entry header to entry header.
+     * This is done only if the indexed positions are far apart. That can happen after a restart, when the sparse index
+     * may list only the start of each batch of entries.
      */
     private SegmentIndex.ReadPosition near(SegmentIndex.ReadPosition place, long index, long end) throws IOException {
         long stop = Math.min(end, place.nextPosition());
@@ -204,7 +210,10 @@ final class SegmentReader {
         return place; // The header scan failed. A full read from the indexed position will identify the problem.
     }
 
-    /** Adds the requested entries from the buffer, stopping at the first incomplete or corrupt entry. */
+    /**
+     * Decodes the entries with the requested log indexes from the buffer into {@code result}. Stops at the first
+     * incomplete or corrupt entry.
+     */
     private static void pick(
             ByteBuffer buffer,
             SegmentIndex.ReadPosition place,
@@ -253,8 +262,9 @@ final class SegmentReader {
     }
 
     /**
-     * Skips record headers, trailers and padding. Unlike entries, headers and trailers start with a negative number. An
-     * incomplete one stays in the buffer, so that {@link #frameBytes} requests more data.
+     * Advances the buffer past the record headers, trailers and padding that separate batches of entries, and returns
+     * the bytes skipped. Headers and trailers are recognized by their negative magic numbers. An incomplete header or
+     * trailer is not skipped, so that {@link #frameBytes} makes the caller read more data.
      */
     private static int skipRecordEdges(ByteBuffer buffer, long at) {
         int start = buffer.position();
@@ -277,7 +287,10 @@ final class SegmentReader {
         return buffer.position() - start;
     }
 
-    /** Returns the size of the frame at the buffer's position, based on its unverified length field. */
+    /**
+     * Returns the encoded size of the entry at the buffer's position. The size comes from the entry's length field,
+     * whose checksum has not been verified yet.
+     */
     private static int frameBytes(ByteBuffer buffer) {
         if (buffer.remaining() < LogEntry.HEADER_BYTES) {
             return EDGE_BYTES_MAX;

@@ -4,17 +4,18 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * The header of one record in a segment. A record contains a batch of entries or a truncation. Its trailer repeats
- * enough to locate and identify the record if the header is corrupt. The layout is in {@code package-info}.
+ * The header of one record in a segment file. A record contains either a batch of log entries or a log truncation. It
+ * ends with a trailer that repeats enough fields to locate and identify the record if the header is corrupt. The layout
+ * is in {@code package-info}.
  *
- * @param bodyBytes the size between the header and the trailer
+ * @param bodyBytes the number of bytes between the header and the trailer
  * @param count the number of entries in the body
  * @param firstIndex the index of the first entry, or for {@link RecordKind#TRUNCATE} the first index that is removed
  * @param prevChain the {@code crc} of the previous record
- * @param unsyncedBytes the bytes directly before this record that were not known to be durable when it was written
+ * @param unsyncedBytes the number of bytes directly before this record that still awaited an fsync when it was written
  * @param headersCrc the checksum of all entry headers
  * @param cuts the truncations in this segment so far, including this record
- * @param crc the checksum of this header, seeded with the epoch and position; the next record's {@code prevChain}
+ * @param crc the checksum of this header, seeded with the segment's random ID (its epoch) and the file position
  */
 record SegmentRecordHeader(
         RecordKind kind,
@@ -40,7 +41,10 @@ record SegmentRecordHeader(
         }
     }
 
-    /** Both magic numbers are negative, unlike the first field of an entry, so a reader can always tell them apart. */
+    /**
+     * The magic number that starts a record header. It is negative, like {@link #TRAILER_MAGIC}, so a reader cannot
+     * mistake it for the length field that starts a log entry.
+     */
     static final int HEAD_MAGIC = 0xA7B01D01;
 
     static final int TRAILER_MAGIC = 0xA7B0E502;
@@ -80,11 +84,12 @@ record SegmentRecordHeader(
     }
 
     /**
-     * A summary of the truncation records in a segment. After a truncation, the file may contain both an obsolete and a
-     * current entry for the same index. A reader that has not seen all truncation records must therefore distrust the
-     * entries from {@code lowestIndex} on.
+     * A summary of the truncation records in a segment. A log truncation only appends a record, so the file may contain
+     * both an obsolete and a current entry for the same index. A reader that has missed a truncation record must
+     * therefore distrust the entries from {@code lowestIndex} on.
      *
      * @param count the number of truncations, or -1 if it is unknown
+     * @param lowestIndex the lowest log index that any of the truncations removed
      */
     record TruncationSummary(int count, long lowestIndex) {
         static final TruncationSummary NONE = new TruncationSummary(0, Long.MAX_VALUE);
@@ -167,8 +172,9 @@ record SegmentRecordHeader(
     }
 
     /**
-     * The trailer at the end of a record. {@code headCrc} repeats the checksum of the record's header, which the next
-     * record also stores to link the two.
+     * The trailer at the end of a record, which identifies the record if its header is corrupt.
+     *
+     * @param headCrc a copy of the checksum of the record's header
      */
     record RecordTrailer(int unpaddedBytes, long lastIndex, long term, int headCrc) {
 

@@ -9,12 +9,15 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Appends entries as records ({@link SegmentRecordHeader}) to the active segment. Owned by the writer thread. Readers see the records
- * once the log publishes them.
+ * Appends log entries to the active segment file, in batches called records ({@link SegmentRecordHeader}). Only the
+ * log's writer thread may use this class. Readers see new records only after {@link #publish}.
  */
 final class SegmentRecordWriter {
 
-    /** The maximum size of a record body. It bounds recovery memory and the entries lost with one corrupt header. */
+    /**
+     * The maximum bytes of entries in one record. This limits the memory that recovery needs, and the number of entries
+     * that one corrupt record header makes unreadable.
+     */
     private static final int BODY_BYTES_MAX = 4 << 20;
 
     private static final int STAGING_BYTES_MAX = BODY_BYTES_MAX + (64 << 10);
@@ -28,9 +31,9 @@ final class SegmentRecordWriter {
     private ByteBuffer memory = ByteBuffer.allocateDirect(STAGING_BYTES_MIN);
 
     /**
-     * The buffer in which records are assembled before they are written; a slice of {@link #memory}. Direct I/O needs
-     * aligned memory, so for a direct append the slice starts at the same offset within a block as the file
-     * {@link #position}.
+     * The buffer in which records are assembled before they are written to the file. It is a slice of {@link #memory}.
+     * For direct I/O, the slice is placed so that block boundaries in the file coincide with block boundaries in
+     * memory.
      */
     private ByteBuffer staging = memory;
 
@@ -47,7 +50,10 @@ final class SegmentRecordWriter {
     private LogSegment segment;
     private SegmentPreallocator zeroAhead;
 
-    /** The file position of the next record. Readers stop at the segment's endPosition instead. */
+    /**
+     * The file position at which the next record is written. It is ahead of the end that readers see until
+     * {@link #publish} is called.
+     */
     private long position;
 
     /** The position up to which the segment is durable; {@code syncedPosition <= position}. */
@@ -64,14 +70,17 @@ final class SegmentRecordWriter {
         resume();
     }
 
-    /** Switches to another segment. */
+    /** Directs all further appends to the end of the given segment. */
     void switchTo(LogSegment next, SegmentPreallocator nextZeroAhead) {
         segment = next;
         zeroAhead = nextZeroAhead;
         resume();
     }
 
-    /** Continues at the end of the segment, after other code has written and synced a record there. */
+    /**
+     * Moves the write position to the segment's current end. Needed after a record was written and fsynced without this
+     * writer.
+     */
     void resume() {
         position = segment.endPosition;
         syncedPosition = position;
@@ -131,7 +140,10 @@ final class SegmentRecordWriter {
         flushStaging();
     }
 
-    /** Makes space for a record in the staging buffer, into which payloads are copied so that one write suffices. */
+    /**
+     * Ensures that the staging buffer has space for another record, by growing or flushing it. Entries are copied into
+     * this buffer so that an append normally needs only one write.
+     */
     private void reserve(int recordBytes) throws IOException {
         if (recordBytes <= staging.remaining()) {
             return;
@@ -148,7 +160,10 @@ final class SegmentRecordWriter {
         }
     }
 
-    /** Makes {@link #staging} an empty buffer of at least this capacity, for the bytes from {@link #position} on. */
+    /**
+     * Replaces {@link #staging} with an empty buffer of at least this capacity. For direct I/O, the buffer is aligned
+     * for a write at the current file {@link #position}.
+     */
     private void resetStaging(int capacityMin) {
         int alignment = directBlockBytes.orElse(1);
         if (memory.capacity() < capacityMin + alignment) {
@@ -221,8 +236,8 @@ final class SegmentRecordWriter {
             }
             position += bytes;
         }
-        // Shrink the buffer after an oversized record. The threshold is twice the normal maximum, because a buffer of
-        // the normal maximum has some extra bytes for alignment.
+        // Release the extra memory that an oversized record needed. Compare with twice the normal maximum size, because
+        // alignment padding makes even a normal buffer slightly exceed that size.
         if (memory.capacity() > 2 * STAGING_BYTES_MAX) {
             memory = ByteBuffer.allocateDirect(STAGING_BYTES_MAX);
         }
@@ -230,9 +245,9 @@ final class SegmentRecordWriter {
     }
 
     /**
-     * Writes whole blocks with direct I/O, and the partial first and last blocks through the page cache. The first
-     * block may contain synced sectors that a torn direct write could destroy (R63). The last block must stay cached,
-     * or the next append would read it from disk.
+     * Writes the buffered records, using direct I/O for whole blocks and the page cache for the partial first and last
+     * blocks. The first block may contain fsynced data that a torn direct write could destroy (R63). The last block
+     * must stay cached, or the next append would have to read it from disk.
      */
     private void writeMostlyDirect(int recordBytes, int blockBytes) throws IOException {
         int from = Math.floorMod(-position, blockBytes);
@@ -253,7 +268,10 @@ final class SegmentRecordWriter {
         }
     }
 
-    /** Pads the write to a page boundary. A partial write to an existing page would first read it from the disk. */
+    /**
+     * Pads the buffered write with zeros up to a page boundary, if the file is preallocated that far. Otherwise the
+     * kernel would have to read the partly written page from disk first.
+     */
     private void fillLastPage(long end) {
         int missing = (int) (-end & (PAGE_BYTES - 1));
         if (zeroAhead.reaches(end + missing)) {

@@ -15,14 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Scans a segment's records to find its valid entries, corruption and torn writes. An invalid record is classified as
- * follows (docs/internals/raft-rules.md, section 9):
- *
+ * Scans the records (batches of entries) of a segment file to find its valid entries, corruption and torn writes. An
+ * invalid record is classified as follows (docs/internals/raft-rules.md, section 9):
  * <ol>
- *   <li>A later record, the tail mark or a later segment proves that it was once durable. It is corrupt: its indexes
- *       are kept, and the scan continues after it.
- *   <li>There is no such proof, but its trailer is intact, so it may have been acknowledged. It also counts as corrupt.
- *   <li>Otherwise it is a torn write that was never acknowledged, and the log ends there.
+ *   <li>A later record, a later segment or the checkpoint of the log's durable end proves that the record was once
+ *       durable. It is corrupt: its log indexes stay occupied, and the scan continues after it.
+ *   <li>There is no such proof, but the record's trailer is intact, so it may have been acknowledged. It also counts as
+ *       corrupt.
+ *   <li>Otherwise the record is a torn write that was never acknowledged, and the log ends there.
  * </ol>
  */
 final class SegmentScanner {
@@ -33,8 +33,9 @@ final class SegmentScanner {
     private static final int HOP_BYTES = 4096;
 
     /**
-     * How far to search for another record after an invalid one. The limit is needed because a reused file is full of
-     * old data. It exceeds the largest record, so that one lost record can be skipped.
+     * How many bytes after an invalid record are searched for an intact one. Without a limit, all the old data in a
+     * reused segment file would be searched. The limit exceeds the largest record, so that the search can get past one
+     * destroyed record.
      */
     private static final long SEARCH_BYTES = 64L << 20;
 
@@ -50,7 +51,10 @@ final class SegmentScanner {
     final List<TermStart> terms = new ArrayList<>();
     final List<IndexedMembership> configs = new ArrayList<>();
     final List<CorruptRange> damage = new ArrayList<>();
-    /** The corrupt ranges whose term is known for certain from the record's header or trailer. */
+    /**
+     * The ranges of corrupt entries whose Raft term is still known, because the header or trailer of their record is
+     * intact.
+     */
     final List<CorruptRange> termsKnown = new ArrayList<>();
     /**
      * The corrupt ranges that may be torn writes, because there is no evidence that they were fsynced. They are kept,
@@ -67,9 +71,11 @@ final class SegmentScanner {
     private long lostTo;
 
     /**
-     * The file to scan, and its name for messages.
+     * The segment file to scan.
      *
-     * @param proven whether the whole file was once durable, so that an unreadable page counts as corruption
+     * @param name the file name to use in log and error messages
+     * @param proven whether the whole file is known to have been fsynced, so that an unreadable page counts as
+     *     corruption
      */
     record ScannedFile(Disk.DiskFile file, String name, boolean proven) {
         ScannedFile(Disk.DiskFile file, String name) {
@@ -78,21 +84,23 @@ final class SegmentScanner {
     }
 
     /**
-     * Evidence from outside the segment of how much of it was durable.
+     * Evidence of how much of a segment file had been fsynced, taken from a source other than that file. It
+     * distinguishes corruption from a torn write.
      *
-     * @param syncedTo the position before which everything was durable
-     * @param lastIndex the last index at that position, or 0 if it is unknown
-     * @param cuts the truncations before that position
+     * @param syncedTo the file position before which everything was durable
+     * @param lastIndex the last log index at that position, or 0 if it is unknown
+     * @param cuts the log truncations recorded before that position
      */
     record DurabilityProof(long syncedTo, long lastIndex, SegmentRecordHeader.TruncationSummary cuts) {
         static final DurabilityProof NONE = new DurabilityProof(0, 0, SegmentRecordHeader.TruncationSummary.UNKNOWN);
     }
 
     /**
-     * Creates a scan that starts at the first record.
+     * Creates a scanner that starts at the segment's first record.
      *
-     * @param end the position at which to stop, at most the file size
-     * @param bodiesFrom the position before which only record headers are read; later reads verify those bodies
+     * @param end the file position at which to stop, at most the file size
+     * @param bodiesFrom the file position from which entries are verified too; before it, only record headers are read,
+     *     and the entries are verified whenever they are read later
      */
     SegmentScanner(ScannedFile at, SegmentHeader header, DurabilityProof proof, long end, long bodiesFrom) {
         this.at = at;
@@ -124,16 +132,16 @@ final class SegmentScanner {
     }
 
     /**
-     * Returns whether the last record is a truncation. If so, later segments that were created before that truncation
-     * are obsolete.
+     * Returns whether the segment's last record is a log truncation. Such a record makes obsolete any following segment
+     * file that was created before the truncation.
      */
     boolean endsWithTruncation() {
         return endsWithTruncation;
     }
 
     /**
-     * Returns the last index of the entries after {@link #lastIndex()} that were once durable and are now missing, or 0
-     * if there are none.
+     * Returns the index that the segment is known to have durably reached, if its end is now unreadable, and otherwise
+     * 0. The entries after {@link #lastIndex()} up to that index are lost.
      */
     long lostTo() {
         return lostTo;
@@ -191,7 +199,8 @@ final class SegmentScanner {
     private boolean truncate(SegmentRecordHeader batch) {
         applyLostTruncations(batch.cuts(), 1);
         cuts = batch.cuts();
-        // If the scan has not reached the truncation index, the entries in between are missing. Report them as corrupt.
+        // This record truncates the log at an index that the scan may not have reached. In that case the entries before
+        // that index are missing, so report them as corrupt.
         corrupt(batch.firstIndex() - 1, "lost before the truncation at position " + position);
         nextIndex = Math.max(nextIndex, batch.firstIndex());
         forgetFrom(batch.firstIndex(), position + batch.recordBytes());
@@ -259,8 +268,8 @@ final class SegmentScanner {
             damage.addAll(bad);
             termsKnown.addAll(bad);
         }
-        // Add the record to the sparse index only now that it is known not to be a torn write, because new entries
-        // overwrite a torn write.
+        // Add the record to the sparse index only after ruling out a torn write. New entries will overwrite a torn
+        // write, which would leave wrong positions in the index.
         place(batch, frames);
         configs.addAll(found);
         term(batch.firstIndex(), batch.term());
@@ -277,7 +286,9 @@ final class SegmentScanner {
     /**
      * Verifies every entry of the record. Returns false if the entries could not be parsed to the end.
      *
-     * @param frames receives the positions of the entries that were parsed
+     * @param bad receives the ranges of corrupt entries
+     * @param found receives the memberships of the record's configuration entries
+     * @param frames receives the file positions of the entries that were parsed
      */
     private boolean body(
             SegmentRecordHeader batch, List<CorruptRange> bad, List<IndexedMembership> found, List<Long> frames)
@@ -358,7 +369,8 @@ final class SegmentScanner {
                 position += trailer.recordBytes();
                 index.breakAt(nextIndex, position);
             } else {
-                // The corrupt record was a truncation, and its trailer has the index.
+                // The record with the corrupt header was a log truncation. Its intact trailer says where the log was
+                // truncated.
                 position += trailer.recordBytes();
                 forgetFrom(trailer.lastIndex() + 1, position);
                 cuts = cuts.and(nextIndex);
@@ -393,7 +405,10 @@ final class SegmentScanner {
         return false;
     }
 
-    /** Discards the entries that an unreadable truncation record may have removed from the log. */
+    /**
+     * Discards the scanned entries that an unreadable truncation record may have removed from the log. Such a record
+     * exists if {@code known} counts more truncations than the scan has seen.
+     */
     private void applyLostTruncations(SegmentRecordHeader.TruncationSummary known, int seenNext) {
         if (known.count() - seenNext > cuts.count() && known.lowestIndex() < nextIndex) {
             forgetFrom(Math.max(known.lowestIndex(), header.firstIndex()), position);
@@ -401,11 +416,11 @@ final class SegmentScanner {
     }
 
     /**
-     * The result of searching for records after a position.
+     * The intact record headers and trailers found by searching past an invalid record.
      *
-     * @param ownTrailer the trailer of the record that starts at the current position
+     * @param ownTrailer the trailer of the invalid record itself
      * @param first the first intact record header, which is at {@code firstPosition}
-     * @param syncedTo the highest position before which everything was durable, according to the headers found
+     * @param syncedTo the file position before which everything had been fsynced, according to the headers found
      */
     private record SearchResult(
             Optional<SegmentRecordHeader.RecordTrailer> ownTrailer,
@@ -414,9 +429,10 @@ final class SegmentScanner {
             long syncedTo) {}
 
     /**
-     * Searches the file after a position for intact record headers and trailers. Their checksums include the segment's
-     * random epoch and their file position, so a match was written as a record at exactly that position. An old record
-     * in a reused file may still match by chance; it is ignored because its indexes precede this segment.
+     * Searches the file from a position on for intact record headers and trailers. Their checksums cover the segment's
+     * random ID (its epoch) and their own file position, so message bytes cannot be mistaken for them. A leftover
+     * record in a reused file may still pass the checksum by chance, and is ignored because its log indexes precede
+     * this segment.
      */
     private SearchResult searchAfter(long from) throws IOException {
         Optional<SegmentRecordHeader.RecordTrailer> own = Optional.empty();
@@ -466,7 +482,7 @@ final class SegmentScanner {
         return new SearchResult(own, first, firstPosition, syncedTo);
     }
 
-    /** A buffered range of the file. */
+    /** A read-ahead buffer that caches one range of the segment file during a scan. */
     private static final class ReadBuffer {
 
         static final int BYTES = 1 << 20;
@@ -488,7 +504,10 @@ final class SegmentScanner {
             readAheadBytes = bytes;
         }
 
-        /** Returns a buffer that contains the range at {@link #offset}. It is valid until the next call. */
+        /**
+         * Returns a buffer that contains {@code count} bytes of the file from the position on. {@link #offset} says
+         * where they start in the buffer. The buffer is valid until the next call.
+         */
         ByteBuffer bytes(long position, int count) throws IOException {
             if (position < start || position + count > start + length) {
                 if (count > buffer.capacity()) {

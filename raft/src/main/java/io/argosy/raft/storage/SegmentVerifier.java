@@ -8,7 +8,10 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An incremental verification of one segment, up to its end at the start of the check. Keeps the segment open. */
+/**
+ * Verifies the checksums of one segment file in small steps. Entries appended after the verification starts are not
+ * covered. The segment's file stays open until the verifier is closed.
+ */
 final class SegmentVerifier implements Closeable {
 
     private static final Logger log = LoggerFactory.getLogger(SegmentVerifier.class);
@@ -19,14 +22,14 @@ final class SegmentVerifier implements Closeable {
     private boolean done;
 
     /**
-     * Starts a check.
+     * Starts verifying a segment.
      *
-     * @param acquired an acquired segment, which {@link #close} releases
+     * @param acquired a segment to which the caller has acquired a reference, which {@link #close} releases
      */
     SegmentVerifier(LogSegment acquired) {
         this.segment = acquired;
-        // Read the segment's truncation count before its end position, so that a concurrent truncation is detected when
-        // the check ends.
+        // Read the segment's truncation count before the scanner reads the end position, so that isCurrent() detects
+        // any concurrent truncation.
         this.cutsBefore = acquired.cuts;
         this.scan = scanOf(acquired);
     }
@@ -44,7 +47,10 @@ final class SegmentVerifier implements Closeable {
                 0);
     }
 
-    /** Returns the corruption that a finished scan found, including entries lost at the end. */
+    /**
+     * Returns the ranges of corrupt entries that a finished scan found, including entries missing from the segment's
+     * end.
+     */
     static List<CorruptRange> found(LogSegment segment, SegmentScanner scan) {
         List<CorruptRange> found = new ArrayList<>(scan.damage);
         if (scan.lostTo() > scan.lastIndex()) {
@@ -66,7 +72,10 @@ final class SegmentVerifier implements Closeable {
         return done;
     }
 
-    /** Returns whether the segment has not been truncated since the check started. */
+    /**
+     * Returns whether the findings are still valid, which is the case unless the segment was truncated during the
+     * verification.
+     */
     boolean isCurrent() {
         return segment.cuts.equals(cutsBefore);
     }
@@ -80,7 +89,10 @@ final class SegmentVerifier implements Closeable {
         return scan.position() - before;
     }
 
-    /** Returns whether both header copies and all record trailers are intact. */
+    /**
+     * Returns whether the segment's redundant metadata is intact: the two copies of its file header, and the trailer of
+     * each record.
+     */
     boolean isRedundancyIntact() {
         try {
             return !scan.trailerLost() && SegmentHeader.copiesWhole(segment.file());

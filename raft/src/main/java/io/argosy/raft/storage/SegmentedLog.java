@@ -36,7 +36,10 @@ final class SegmentedLog implements RaftLog {
 
     private static final Logger log = LoggerFactory.getLogger(SegmentedLog.class);
 
-    /** A record header stores the unsynced byte count in 31 bits. */
+    /**
+     * The maximum bytes written between two fsyncs. The limit exists because each record header stores this count in 31
+     * bits.
+     */
     private static final int UNSYNCED_BYTES_MAX = 1 << 30;
 
     private final Disk disk;
@@ -147,7 +150,7 @@ final class SegmentedLog implements RaftLog {
     /**
      * Opens and recovers the log, discarding torn writes and recording corruption.
      *
-     * @param kept a snapshot being installed that keeps the log
+     * @param kept the snapshot that is being installed, if its installation preserves the existing log
      */
     static SegmentedLog open(LogDirectory files, Optional<SnapshotManifest> kept) throws IOException {
         TwoSlotFile tail = LogRecovery.openTail(files);
@@ -197,13 +200,19 @@ final class SegmentedLog implements RaftLog {
         return terms;
     }
 
-    /** Merges the snapshot's membership. Entries up to the snapshot's index are committed and cannot be truncated. */
+    /**
+     * Adds a snapshot's membership to the log's membership history, and saves it. This is safe because the entries up
+     * to the snapshot's index are committed and cannot be truncated.
+     */
     void mergeMembership(SnapshotManifest snapshot) throws IOException {
         configs = MembershipFile.merged(configs, snapshot);
         recordMemberships();
     }
 
-    /** Adds the initial membership if entry 1 is corrupt, so that the log still knows its group. */
+    /**
+     * Adds the Raft group's initial membership to the membership history if log entry 1, which normally supplies it, is
+     * corrupt.
+     */
     void addInitialMembership(Membership founding) {
         List<IndexedMembership> known = configs;
         if (firstIndex == 1 && lastIndex > 0 && (known.isEmpty() || known.get(0).index() > 1)) {
@@ -291,7 +300,10 @@ final class SegmentedLog implements RaftLog {
         recordMemberships();
     }
 
-    /** Saves the membership file. Called after every membership change, before its entry is acknowledged. */
+    /**
+     * Saves the newest memberships to their backup file. Called after every membership change, before the change's log
+     * entry is acknowledged.
+     */
     void recordMemberships() throws IOException {
         try {
             memberships.save(configs);
@@ -376,8 +388,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Saves and fsyncs the checkpoint of how far the log is durable. The lock is needed because both the background
-     * thread and the writer call this.
+     * Saves and fsyncs the checkpoint that records how far the log is durable. Takes a lock, because both the writer
+     * thread and the background maintenance thread call this method.
      */
     void saveMark() throws IOException {
         synchronized (tail) {
@@ -389,8 +401,9 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Saves the checkpoint of how far the log is durable, like {@link #saveMark}, but overwrites both copies in the
-     * file. Corruption of one copy then cannot bring back a checkpoint that covers truncated entries.
+     * Saves the checkpoint that records how far the log is durable. Unlike {@link #saveMark}, this overwrites both of
+     * the copies that the checkpoint file keeps. Otherwise, if the newer copy became corrupt, recovery would use the
+     * older one and expect entries that were truncated.
      */
     private void fillMark() throws IOException {
         synchronized (tail) {
@@ -399,14 +412,18 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /** Returns whether the checkpoint on disk of how far the log is durable includes the last fsync. */
+    /**
+     * Returns whether the checkpoint file, which records how far the log is durable, has been saved since the log's
+     * last fsync.
+     */
     boolean markSaved() {
         return markSaved;
     }
 
     /**
-     * Runs one step of preallocating space and of deleting trimmed segment files that are not needed for reuse. Returns
-     * false if there is nothing to do. Called by a single background thread.
+     * Runs one step of background disk maintenance: preallocates space in the active segment, and shrinks a trimmed
+     * segment file that is not needed for reuse. Returns false if there is nothing to do. Only one thread may call
+     * this.
      */
     boolean prepareSpace() throws IOException {
         long usableBytes = disk.usableBytes(folder);
@@ -465,7 +482,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Acquires a segment. Returns false if it was dropped or its file is missing; the latter is reported as corruption.
+     * Takes a reference to a segment, which keeps its file open for reading. Returns false if the segment was removed
+     * from the log or its file is missing. A missing file is also reported as corruption.
      */
     private boolean acquire(LogSegment segment) throws IOException {
         long before = truncations;
@@ -473,7 +491,8 @@ final class SegmentedLog implements RaftLog {
             openSegments.used(segment, segments);
             return true;
         }
-        // Check the file before the list, because the log drops a segment before it deletes the file.
+        // Check for the file first and the segment list second. A concurrent trim updates the list before it deletes
+        // the file, so it is not mistaken for a lost file.
         if (!disk.exists(segment.path) && segments.contains(segment)) {
             CorruptRange missing = new CorruptRange(
                     segment.fileName(), segment.firstIndex(), segment.lastIndex, "the file is missing");
@@ -572,19 +591,18 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Returns whether {@code next} directly follows {@code segment}, with no missing segment between them. Only then
-     * does a truncation record in {@code segment} tell recovery that {@code next} is obsolete. Otherwise the later
-     * files are deleted first, and a crash before the log's new end is saved reports them as corrupt, as in
-     * {@link #restartAt}.
+     * Returns whether {@code next} directly follows {@code segment}, with no missing segment between them. If so, a
+     * truncation record in {@code segment} is enough to tell recovery that {@code next} is obsolete. If not, the caller
+     * must delete the later segment files before it writes that record (compare {@link #restartAt}).
      */
     private static boolean isNextLinked(LogSegment segment, LogSegment next) {
         return next.header.before().epoch() == segment.header.epoch() || next.firstIndex() == segment.lastIndex + 1;
     }
 
     /**
-     * Truncates the log when the segment that should get the truncation record is missing, so that all readable
-     * segments start after the index. The log continues in a new segment. After a crash before the log's new end is
-     * saved, the log has its old length and the deleted entries are reported as corrupt.
+     * Truncates the log at an index whose segment file is missing, so that there is no file to hold the truncation
+     * record. Deletes all later segments and starts a new segment at the index. If the process crashes before the log's
+     * new end is saved, the log keeps its old length and the deleted entries are reported as corrupt.
      */
     private void restartAt(long index, long prevTerm) throws IOException {
         List<LogSegment> all = segments;
@@ -609,7 +627,10 @@ final class SegmentedLog implements RaftLog {
         log.warn("the file to truncate is missing, the log continues in a new file index={}", index);
     }
 
-    /** Deletes segments from the newest back to the index, with an fsync after each, so that a crash leaves no gap. */
+    /**
+     * Deletes the segment files that start at or after the index. Deletes the newest first and fsyncs the directory
+     * each time, so that a crash leaves no gap in the log.
+     */
     private void deleteFromTheEnd(long fromIndex) throws IOException {
         List<Long> left = files(fromIndex, Long.MAX_VALUE);
         for (int i = left.size() - 1; i >= 0; i--) {
@@ -618,7 +639,10 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /** Returns the sorted first indexes of the segment files in the range, including unreadable files. */
+    /**
+     * Returns the first log index of each segment file that starts within the range, in ascending order. Lists the
+     * directory, so unreadable files are included.
+     */
     private List<Long> files(long fromIndex, long toIndex) throws IOException {
         List<Long> firsts = new ArrayList<>();
         for (String name : disk.list(folder)) {
@@ -678,7 +702,7 @@ final class SegmentedLog implements RaftLog {
         return crc;
     }
 
-    /** Returns the term of an index that is at least {@code firstIndex() - 1}. Thread-safe. */
+    /** Returns the term of the entry at the index, which must be at least {@code firstIndex() - 1}. Thread-safe. */
     long termAt(long index) {
         return termAt(index, terms);
     }
@@ -710,14 +734,15 @@ final class SegmentedLog implements RaftLog {
         LogRepairPlanner repair = repair();
         int dropped = -1;
         for (int i = 0; i < all.size() && all.get(i).firstIndex() - 1 <= upToIndex; i++) {
-            // Trim only up to a segment with a reliable header, because the first segment's header is the only source
-            // of the term and membership before the log. A segment with a wrong header must be rewritten first.
+            // The segment that becomes the first must have a reliable header. After the trim, that header is the only
+            // source of the term and membership that precede the log.
             Optional<LogSegment> inFront = i == 0 ? Optional.empty() : Optional.of(all.get(i - 1));
             if (!repair.hasWrongHeader(all.get(i)) && !repair.mayHaveWrongHeader(inFront, all.get(i))) {
                 dropped = i;
             }
         }
-        // Compare with the log's first index, because missing segments may precede the first readable one.
+        // Nothing to trim unless the log's first index would advance. Trimming zero segments can still advance it, if
+        // the oldest segment files are missing.
         if (dropped < 0 || all.get(dropped).firstIndex() <= firstIndex) {
             return;
         }
@@ -798,8 +823,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Marks the missing entries up to the index, which once existed, as corrupt. The log continues after them in a new
-     * segment, so that the next startup sees the gap.
+     * Extends the log to the given index, for entries that are known to have existed but are missing, and marks those
+     * entries as corrupt. Later entries go into a new segment, so that the next startup detects the gap again.
      */
     void markLostUpTo(long index, String detail) throws IOException {
         requireSound();
@@ -881,7 +906,10 @@ final class SegmentedLog implements RaftLog {
         return ReplacementSegment.begin(files(), range, prevTerm, configBefore(range.from()), truncations);
     }
 
-    /** Finishes the temporary log in which a replacement segment was built. Its file does not change afterwards. */
+    /**
+     * Fsyncs this log and cuts its segment file to its final size. Used on the temporary log in which the replacement
+     * for a corrupt segment is built.
+     */
     void seal() throws IOException {
         sync();
         zeroAhead.close();
@@ -890,9 +918,10 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Moves a replacement segment into the log. Writer thread only; durable on return.
+     * Moves a segment that was rebuilt from a peer's entries into the log, in place of corrupt or missing entries. The
+     * change is durable on return. Writer thread only.
      *
-     * @return false if the log has changed or the segment does not match the adjacent entries
+     * @return false if the log has changed since the rebuild began, or the segment does not match the adjacent entries
      */
     boolean insert(ReplacementSegment patch) throws IOException {
         requireSound();
@@ -909,7 +938,7 @@ final class SegmentedLog implements RaftLog {
         if (!fits || !repair().termsFit(made.terms, from, to) || made.lastIndex != to) {
             return false;
         }
-        // Count this as a truncation, so that concurrent readers of the old file retry.
+        // Signal the file replacement through the truncation counter, so that concurrent readers of the old file retry.
         countTruncation();
         try {
             insert(made, from, to, termBehind);
@@ -926,7 +955,8 @@ final class SegmentedLog implements RaftLog {
     private void insert(SegmentedLog made, long from, long to, long termBehind) throws IOException {
         LogSegment aside = made.active();
         Path path = folder.resolve(LogSegment.name(from) + LogSegment.SUFFIX);
-        // Delete the segments with unreadable headers inside the range, so that recovery does not find them later.
+        // Delete other segment files that start inside the replaced index range, so that recovery does not find them
+        // later. Such files exist if their headers were unreadable.
         List<Long> unreadable = files(from + 1, to);
         for (long first : unreadable) {
             deleteFile(first);
@@ -980,7 +1010,7 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /** Records the first failure, after which all writes fail (R30). */
+    /** Records an I/O error and returns it. After the first error, the log rejects all writes (R30). */
     synchronized IOException fail(IOException e) {
         if (failure.isEmpty()) {
             // Run the listener first, because another thread may halt the process once it sees the failure.
@@ -990,7 +1020,9 @@ final class SegmentedLog implements RaftLog {
         return e;
     }
 
-    /** Sets the listener that is called once, on the thread that has the first failure. */
+    /**
+     * Sets the listener for the log's first I/O failure. It is called once, on the thread that encountered the failure.
+     */
     void onFailed(Runnable listener) {
         onFailed = listener;
     }
@@ -1081,7 +1113,10 @@ final class SegmentedLog implements RaftLog {
         return entries;
     }
 
-    /** Increments the counter before and after each truncation, so that it is odd while one is in progress. */
+    /**
+     * Increments the counter by which readers detect a concurrent truncation. Called before and after each truncation,
+     * so the counter is odd while one is in progress.
+     */
     private synchronized void countTruncation() {
         truncations = truncations + 1;
     }
@@ -1091,8 +1126,10 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Runs the action that records corruption found by a read, unless a truncation during the read may have invalidated
-     * the finding. No truncation can start while the action runs.
+     * Runs an action that records corruption found by a read. Skips it and returns false if the log was truncated
+     * during the read, because the corruption may then be only apparent. No truncation can start while the action runs.
+     *
+     * @param before the value of the truncation counter when the read began
      */
     private synchronized boolean unlessTruncatedSince(long before, Runnable conclusion) {
         if (!noTruncationSince(before)) {
@@ -1130,7 +1167,10 @@ final class SegmentedLog implements RaftLog {
         found.forEach(corrupt -> losses.report(corrupt, this::firstIndex));
     }
 
-    /** Starts verifying the first segment that begins after the index. Returns empty if there is none. */
+    /**
+     * Starts verifying the checksums of the first segment that begins after the given log index. Returns empty if there
+     * is no such segment.
+     */
     Optional<SegmentVerifier> beginCheckAfter(long firstIndex) throws IOException {
         for (LogSegment segment : segments) {
             if (segment.firstIndex() > firstIndex && acquire(segment)) {
@@ -1140,14 +1180,18 @@ final class SegmentedLog implements RaftLog {
         return Optional.empty();
     }
 
-    /** Records the findings of a check. Returns false if the segment was truncated during the check. */
+    /**
+     * Records the corruption that a finished verification of a segment found. Returns false, and records nothing, if
+     * the segment was truncated during the verification.
+     */
     boolean conclude(SegmentVerifier check) throws IOException {
         LogSegment segment = check.segment();
         SegmentScanner scan = check.scan();
         List<CorruptRange> found = SegmentVerifier.found(segment, scan);
         boolean spareLost = !check.isRedundancyIntact();
         boolean believed;
-        // Ignore truncations of other segments, unlike unlessTruncatedSince(), because verifying a segment takes long.
+        // Discard the findings only if this particular segment was truncated. Verifying a segment takes so long that
+        // truncations elsewhere in the log must not invalidate the work.
         synchronized (this) {
             if (!segments.contains(segment)) {
                 return true; // The segment was dropped or replaced, so the findings are obsolete.
@@ -1166,7 +1210,10 @@ final class SegmentedLog implements RaftLog {
         return believed;
     }
 
-    /** Returns the name of the segment's index file if that file is expected but unreadable. */
+    /**
+     * Returns the name of the segment's index file if that file is missing or invalid. Returns empty for the active
+     * segment and for corrupt segments, which have no index file.
+     */
     Optional<String> badIndex(LogSegment segment) throws IOException {
         boolean wanted = segment != active() && segments.contains(segment) && !losses.hasDamage(segment);
         return wanted
@@ -1177,7 +1224,9 @@ final class SegmentedLog implements RaftLog {
                 : Optional.empty();
     }
 
-    /** Rewrites the named index files, and returns those that were written. Writer thread only. */
+    /**
+     * Rewrites the named segment index files from memory, and returns the names of those written. Writer thread only.
+     */
     List<String> rewriteIndexes(List<String> names) throws IOException {
         List<String> renewed = new ArrayList<>();
         for (LogSegment segment : segments) {
@@ -1190,8 +1239,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Verifies both copies of the checkpoint of how far the log is durable, and rewrites them if necessary. Returns
-     * whether they were rewritten.
+     * Repairs the checkpoint file that records how far the log is durable, if either of the two copies in it is
+     * corrupt. Returns whether the file was rewritten.
      */
     boolean repairMark() throws IOException {
         synchronized (tail) {
@@ -1204,8 +1253,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Verifies both copies in the membership backup file, and rewrites them if necessary. Returns whether they were
-     * rewritten.
+     * Repairs the backup file of the Raft membership, if either of the two copies in it is corrupt. Returns whether the
+     * file was rewritten.
      */
     boolean repairMemberships() throws IOException {
         return memberships.repairIfCorrupt();

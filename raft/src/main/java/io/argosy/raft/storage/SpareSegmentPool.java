@@ -10,24 +10,27 @@ import java.util.List;
 
 /**
  * A pool of trimmed segment files that are reused for new segments. An fsync of previously written blocks is faster,
- * because it updates neither the file size nor the block map (D13). The old contents are harmless, because record
- * checksums are seeded with the segment's epoch ({@code docs/adr/0007-segments-take-over-old-files.md}).
+ * because it updates neither the file size nor the block map (D13). A file's old records cannot pass for new ones,
+ * because checksums are seeded with a random ID per segment ({@code docs/adr/0007-segments-take-over-old-files.md}).
  *
  * <p>Surplus files are shrunk gradually, because a file system mounted with {@code discard} stalls all writes while it
- * frees blocks (0.4 s for 1 GiB). A background thread does this, so the methods are synchronized.
+ * frees blocks (0.4 s for 1 GiB). A background thread does the shrinking, so the methods are synchronized.
  */
 final class SpareSegmentPool {
 
     static final String SUFFIX = ".spare";
 
     /**
-     * The pool may keep this many files, or one file per live segment if that is more. A small, busy log needs that
-     * many, because it trims up to half of its segments at a time and creates as many before the next trim. A smaller
-     * pool would delete files that could have been reused.
+     * The pool keeps up to this many files, or as many as the log has segments if that is more. A small, busy log trims
+     * up to half of its segments at a time, and creates as many again before the next trim. A smaller pool would
+     * therefore delete files that could have been reused.
      */
     private static final int FILES_MIN = 2;
 
-    /** The bytes freed per step. Freeing 16 MiB stalls the writers of all replicas on a disk for 5 to 10 ms. */
+    /**
+     * The bytes by which a surplus file is shrunk at a time. The step is small because freeing even 16 MiB stalls all
+     * writes to the disk for 5 to 10 ms.
+     */
     static final long CUT_BYTES = 4 << 20;
 
     private final Disk disk;
@@ -63,8 +66,8 @@ final class SpareSegmentPool {
     }
 
     /**
-     * Durably renames the files of dropped segments into the pool. Skips segments that are still being read, because
-     * their readers would see other entries after reuse.
+     * Adds the files of trimmed segments to the pool, by renaming them durably. Skips a segment that is still being
+     * read, because its readers would see different entries once the file is reused.
      */
     synchronized void keep(List<LogSegment> dropped) throws IOException {
         List<SpareFile> kept = new ArrayList<>();

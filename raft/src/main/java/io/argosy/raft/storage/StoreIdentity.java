@@ -9,17 +9,20 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The contents of the identity file. It includes the group, so that joining a group is atomic: entry 1 is derived from
- * this file, at the next startup if necessary. The layout is in {@code package-info}.
+ * The contents of a replica's identity file: the UUID of its data directory, and the Raft group that it has joined.
+ * Writing this one file makes joining a group atomic, because log entry 1 (the initial membership) can be recreated
+ * from it after a crash. The layout is in {@code package-info}.
  *
- * @param recoveryEpoch how often the group was forcibly recovered; normally 0
+ * @param recoveryEpoch the number of times that an operator has forcibly recovered the group; normally 0
  */
 record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> adoption, long recoveryEpoch) {
 
     static final String NAME = "identity";
     private static final int MAGIC = 0x41524749;
     private static final int FORMAT = 1;
-    /** The format with a recovery epoch, which is written only after a forced recovery. */
+    /**
+     * The file format version that adds a recovery epoch. It is written only after a forced recovery of the Raft group.
+     */
     private static final int FORMAT_RECOVERED = 2;
 
     /** The name and initial membership of the group that this store joined. */

@@ -74,7 +74,9 @@ final class TwoSlotFile implements Closeable {
                 : Optional.empty();
     }
 
-    /** Returns whether both slots on disk still contain the values that were written. */
+    /**
+     * Reads the file's two slots back from disk, and returns whether they still contain what was last written to them.
+     */
     boolean isAsWritten() throws IOException {
         for (long expected = Math.max(1, version - 1); expected <= version; expected++) {
             long wanted = expected;
@@ -93,7 +95,7 @@ final class TwoSlotFile implements Closeable {
         return value.map(ByteBuffer::duplicate);
     }
 
-    /** Writes the value into the older slot and fsyncs it. */
+    /** Saves a new value by overwriting the older of the file's two slots, and fsyncs the file. */
     void save(ByteBuffer bytes) throws IOException {
         long next = version + 1;
         slot.clear();
@@ -107,7 +109,10 @@ final class TwoSlotFile implements Closeable {
                 ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip());
     }
 
-    /** Durably writes the value into both slots, so that later corruption of one cannot revive an older value. */
+    /**
+     * Durably writes the value into both of the file's slots, so that corruption of one slot cannot bring back an older
+     * value.
+     */
     void saveBoth(ByteBuffer bytes) throws IOException {
         save(bytes);
         save(bytes);

@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A dedicated connection to one peer for {@link BulkTransferMessages} transfers, so that appends never wait behind a chunk (R43). It is
- * opened on first use and replaced after any failure, because authentication is per connection.
+ * A dedicated connection to one peer for transferring snapshots and log ranges ({@link BulkTransferMessages}), so that
+ * Raft appends never queue behind these large transfers (R43). The connection is opened on first use. It is replaced
+ * after any failure, because a reconnected channel would no longer be authenticated.
  */
 final class BulkPeerConnection implements AutoCloseable {
 

@@ -133,7 +133,7 @@ final class BulkTransferCodec {
         };
     }
 
-    /** Decodes entry frames and verifies the checksums of each. */
+    /** Decodes a sequence of encoded log entries, and verifies the checksums of each entry. */
     private static List<LogEntry> entries(ByteBuffer frames) throws BadFrameException {
         List<LogEntry> entries = new ArrayList<>();
         while (frames.hasRemaining()) {

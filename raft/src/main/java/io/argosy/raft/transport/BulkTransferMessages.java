@@ -11,7 +11,7 @@ import java.util.List;
  */
 public final class BulkTransferMessages {
 
-    /** The maximum chunk size that a request may ask for. */
+    /** The maximum bytes of snapshot or log data that one request may ask for. */
     public static final int PART_BYTES_MAX = 1 << 20;
 
     private BulkTransferMessages() {}
@@ -53,16 +53,16 @@ public final class BulkTransferMessages {
     public record SnapshotChunk(ByteBuffer bytes, int crc) implements Response {}
 
     /**
-     * A chunk of consecutive log entries.
+     * A chunk of consecutive log entries, sent in response to {@link ReadLog}.
      *
      * @param prevTerm the term of the entry before the first one, or {@link #TERM_UNKNOWN}
-     * @param firstIndex the first index of the sender's segment that contains the last requested entry, where a
-     *     backfill should start
+     * @param firstIndex the first index of the sender's segment that contains the last requested entry; a replica that
+     *     fetches older history starts copying there
      * @param committedIndex the sender's commit index; later entries are not known to be committed
      */
     public record LogChunk(long prevTerm, long firstIndex, long committedIndex, List<LogEntry> entries)
             implements Response {
-        /** Indicates that the sender has lost the previous term. */
+        /** The value of {@code prevTerm} when the sender no longer knows the term of the entry before the chunk. */
         public static final long TERM_UNKNOWN = -1;
 
         public LogChunk {
@@ -70,10 +70,12 @@ public final class BulkTransferMessages {
         }
     }
 
-    /** The peer cannot provide the data. Another peer may still have it. */
+    /**
+     * The response of a peer that cannot provide the requested snapshot or log data. Another peer may still have it.
+     */
     public record Rejected(Reason reason, String text) implements Response {}
 
-    /** The reason why a peer cannot provide the data. */
+    /** The reason why a peer cannot provide the requested snapshot or log data. */
     public enum Reason {
         /** The snapshot was deleted, so the receiver must open a new one. */
         GONE,
@@ -81,7 +83,7 @@ public final class BulkTransferMessages {
         TRIMMED,
         /** The sender's log ends before the requested entry. */
         NEVER_HAD,
-        /** The requested entry is also corrupt on the sender. */
+        /** The sender's own copy of the requested entry is corrupt. */
         DAMAGED,
         /** The sender is busy or had another failure. The request can be retried later. */
         LATER

@@ -9,22 +9,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Detects a second process that runs on a copy of a peer's data directory. Such a duplicate is rejected, because it
- * could vote a second time and mistake the real peer's responses for its own. Each process has a random incarnation ID,
- * which both ends of a stream exchange; older versions send 0. The real peer is the process that listens at the peer's
- * address. Thread-safe.
+ * Detects a second process that runs on a copy of a peer's data directory. Such a duplicate must be rejected, because
+ * it could vote a second time, and could mistake responses to the real peer for its own. Processes are told apart by a
+ * random incarnation ID, which the two ends of a stream exchange; older versions send 0. The real peer is the process
+ * that listens at the peer's address. Thread-safe.
  */
 final class DuplicatePeerDetector {
 
     private final long own;
     private final Map<StreamKey, Long> reached = new ConcurrentHashMap<>();
-    /** The most recently detected duplicate of each peer. */
+    /** For each peer, the most recently detected duplicate: a second process that runs on a copy of the peer's data. */
     private final Map<ReplicaId, DuplicateProcess> copies = new ConcurrentHashMap<>();
 
     private final Map<ReplicaId, String> rejectedBy = new ConcurrentHashMap<>();
     private final AtomicLong copiesSeen = new AtomicLong();
 
-    /** How long a duplicate counts as recent. A running duplicate reconnects every few seconds. */
+    /**
+     * How long a duplicate process is still reported after its last connection attempt. While it runs, it reconnects
+     * every few seconds.
+     */
     private static final long LATELY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private record DuplicateProcess(long incarnation, String text, long seenNanos) {}
@@ -34,7 +37,7 @@ final class DuplicatePeerDetector {
     /**
      * Creates a detector.
      *
-     * @param own the non-zero incarnation ID of this process
+     * @param own the incarnation ID of this process: a random, non-zero number that differs on every start
      */
     DuplicatePeerDetector(long own) {
         this.own = own;
@@ -77,10 +80,10 @@ final class DuplicatePeerDetector {
     }
 
     /**
-     * Records a duplicate process.
+     * Records a second process that runs on a copy of the peer's data directory.
      *
      * @param text a description for operators
-     * @return whether this duplicate is new
+     * @return whether that process was detected for the first time
      */
     boolean foundCopy(ReplicaId peer, long incarnation, String text, long nowNanos) {
         DuplicateProcess before = copies.put(peer, new DuplicateProcess(incarnation, text, nowNanos));
@@ -109,7 +112,7 @@ final class DuplicatePeerDetector {
     }
 
     /**
-     * Records that the peer rejects this process as a duplicate.
+     * Records that the peer rejects this process for running on a copy of another replica's data directory.
      *
      * @return whether this is the first such rejection
      */
@@ -119,7 +122,10 @@ final class DuplicatePeerDetector {
         return first;
     }
 
-    /** Returns the reason if a peer rejects this process as a duplicate. */
+    /**
+     * Returns the reason that a peer gave for rejecting this process as a duplicate of a running replica, or empty if
+     * no peer does so.
+     */
     Optional<String> rejection() {
         return rejectedBy.values().stream().findFirst();
     }

@@ -67,12 +67,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The gRPC implementation of {@link PeerTransport}. A replica sends all messages, including responses, on the streams
- * that it opened itself. A stream carries back only the acknowledgement of its opening. Each direction between two
- * peers therefore fails independently, and the session ID in appends and their responses identifies stale ones (R27).
+ * The gRPC implementation of {@link PeerTransport}. A replica sends all Raft messages, including responses, on streams
+ * that it opened itself. The other end only acknowledges the opening, so the two directions between two peers fail
+ * independently. Each new stream has a new session ID, by which stale appends and append responses are recognized
+ * (R27).
  *
- * <p>Connections are authenticated with the cluster secret. A stream is accepted if the version, group UUID and
- * receiver ID match, and the sender's ID does not belong to another store. Otherwise the rejection says what differs.
+ * <p>Connections are authenticated with the cluster secret. A stream is accepted if the protocol version, group UUID
+ * and receiver ID match, and the sender's replica ID is not registered with a different data directory. Otherwise the
+ * rejection says what differs.
  */
 public final class GrpcPeerTransport implements PeerTransport {
 
@@ -83,7 +85,9 @@ public final class GrpcPeerTransport implements PeerTransport {
     private static final long CONTROL_QUEUE_BYTES_MAX = 1 << 20;
     private static final long CLOSE_MILLIS = 300;
     private static final long CLOCK_MILLIS = 1_000;
-    /** The streams to a removed replica stay open for this long, so that it learns of its removal. */
+    /**
+     * How long the streams to a replica stay open after it is removed from the group, so that it learns of its removal.
+     */
     private static final long LINGER_MILLIS = 2_000;
 
     private final RaftConfig config;
@@ -104,7 +108,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final ScheduledThreadPoolExecutor timer;
     private final Map<ReplicaId, BulkPeerConnection> bulkLinks = new LinkedHashMap<>();
     private final OutboundPeerStream.ConnectionContext dialing;
-    /** Modified only while holding the monitor. */
+    /** The outbound streams to each peer. Modified only while holding this transport's monitor. */
     private final Map<ReplicaId, Map<PeerStreamKind, OutboundPeerStream>> links = new ConcurrentHashMap<>();
 
     private final Map<ReplicaId, InetSocketAddress> learned = new ConcurrentHashMap<>();
@@ -118,13 +122,14 @@ public final class GrpcPeerTransport implements PeerTransport {
     private record StreamKey(ReplicaId from, PeerStreamKind kind) {}
 
     /**
-     * Creates a transport whose authenticated listener also hosts services of the layer above.
+     * Creates a transport whose authenticated gRPC server can also host services other than Raft.
      *
-     * @param recoveryEpoch supplies the store's recovery epoch; peers with a different epoch are rejected
-     * @param random adds jitter to reconnects and seeds the session IDs, which must differ from the previous process's
+     * @param recoveryEpoch supplies the number of forced recoveries of the group; peers with a different number are
+     *     rejected
+     * @param random adds jitter to reconnects, and seeds the stream IDs so that they differ after a restart
      * @param nanoClock a monotonic clock, used to rate-limit log lines
-     * @param clock receives the samples of the peers' clocks
-     * @param moreServices the additional services, which may be registered after startup because they depend on the
+     * @param clock receives the samples of the peers' wall clocks
+     * @param moreServices the other services, which may be registered after startup because they depend on the Raft
      *     node
      */
     public GrpcPeerTransport(
@@ -174,7 +179,10 @@ public final class GrpcPeerTransport implements PeerTransport {
         links.keySet().forEach(this::sampleClock);
     }
 
-    /** Samples the peer's clock. Older versions do not support this request, so their clocks are not compared. */
+    /**
+     * Asks the peer for its wall-clock time, to detect clock skew. Peers of older versions do not support the request,
+     * so their clocks are not compared.
+     */
     private void sampleClock(ReplicaId peer) {
         Optional.ofNullable(links.get(peer))
                 .map(byKind -> byKind.get(PeerStreamKind.CONTROL))
@@ -262,8 +270,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     /**
-     * Resolves a peer's address from the local configuration (D5), the membership, or the peer's own report, in that
-     * order.
+     * Returns a peer's address. Tries the local configuration (D5) first, then the Raft membership, and finally the
+     * address that the peer reported when it connected.
      */
     private Optional<InetSocketAddress> addressOf(ReplicaId peer) {
         return Optional.ofNullable(config.peers().get(peer))
@@ -342,7 +350,10 @@ public final class GrpcPeerTransport implements PeerTransport {
                 .build();
     }
 
-    /** Returns this replica's address, which is sent so that a peer that does not know this replica yet can respond. */
+    /**
+     * Returns this replica's address. It is sent when a stream opens, so that a peer that does not know this replica
+     * yet can connect back.
+     */
     private String ownAddress() {
         InetSocketAddress own = Objects.requireNonNull(config.peers().get(config.self()));
         return HostPortFormat.text(own);
@@ -366,7 +377,10 @@ public final class GrpcPeerTransport implements PeerTransport {
         return addressOf(peer).map(HostPortFormat::text).orElse("an unknown address");
     }
 
-    /** Connects back to a peer that is in neither the configuration nor the membership, so that responses reach it. */
+    /**
+     * Opens streams to the address that a connecting peer reported, unless streams to that peer exist. Raft responses
+     * can then reach a peer that is in neither the configuration nor the membership.
+     */
     private void learn(ReplicaId peer, String address) {
         if (address.isEmpty() || links.containsKey(peer)) {
             return;
@@ -379,7 +393,10 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    /** Makes a one-off request on a new connection. Used for rare requests before streams exist. */
+    /**
+     * Makes a single request to a peer on a temporary connection. Used for rare requests that may be needed before the
+     * Raft streams exist.
+     */
     private <T> CompletableFuture<T> call(ReplicaId peer, BiConsumer<RaftPeerStub, StreamObserver<T>> call) {
         Optional<InetSocketAddress> address = addressOf(peer);
         if (address.isEmpty()) {
@@ -419,13 +436,14 @@ public final class GrpcPeerTransport implements PeerTransport {
         return ByteString.copyFrom(membership.encode());
     }
 
-    /** Returns the incarnation ID with which this process identifies itself to its peers. */
+    /** Returns the random ID by which peers tell this process apart from other processes with the same replica ID. */
     public long incarnation() {
         return incarnations.own();
     }
 
     /**
-     * Returns the rejection reason if peers consider this process a duplicate that runs on a copy of a replica's store.
+     * Returns the reason that a peer gave for rejecting this process as a duplicate, meaning that it runs on a copy of
+     * a live replica's data directory. Returns empty if no peer does so.
      */
     public Optional<String> copyRejection() {
         return incarnations.rejection();
@@ -443,7 +461,10 @@ public final class GrpcPeerTransport implements PeerTransport {
         return incarnations.copiesSeen();
     }
 
-    /** Returns descriptions of the duplicate processes that recently tried to connect, for operators. */
+    /**
+     * Returns a description, for operators, of each process that recently tried to connect while running on a copy of a
+     * peer's data directory.
+     */
     public List<String> recentCopies() {
         return incarnations.recentCopies(nanoClock.getAsLong());
     }
@@ -544,7 +565,8 @@ public final class GrpcPeerTransport implements PeerTransport {
             if (kind == PeerStreamKind.APPEND) {
                 toTell.peerReset(peer, session);
             } else {
-                // Sample now, because this replica may become the leader before the next periodic clock check.
+                // Sample the peer's clock right away, because this replica may become the leader before the next
+                // periodic check for clock skew.
                 sampleClock(peer);
             }
         }
@@ -679,8 +701,8 @@ public final class GrpcPeerTransport implements PeerTransport {
         private final StreamObserver<RaftFrame> answers;
         private final PeerListener toTell = listener.orElseThrow();
         /**
-         * The accepted sender. Set by the gRPC thread, or by the thread that verified the process at the peer's
-         * address.
+         * The peer that opened this stream, or empty until the stream is accepted. Volatile because the stream may be
+         * accepted on another thread, after an asynchronous check of the peer's identity.
          */
         private volatile Optional<ReplicaId> from = Optional.empty();
 
@@ -733,8 +755,9 @@ public final class GrpcPeerTransport implements PeerTransport {
             } else if (incarnations.isCopy(sender, incarnation)) {
                 rejectCopy(sender, open);
             } else {
-                // The peer has restarted or is a duplicate process, so ask the process at its address. The check can be
-                // asynchronous, because the sender waits until its stream is accepted.
+                // The sender is not the process last seen at the peer's address, so it is either the restarted peer or
+                // a duplicate. Ask the process at that address for its ID. This can be asynchronous, because the sender
+                // sends nothing until its stream is accepted.
                 var unused = describe(sender).whenComplete((there, failure) -> {
                     if (failure == null && there.getIncarnation() != 0 && there.getIncarnation() != incarnation) {
                         rejectCopy(sender, open);
@@ -778,7 +801,10 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
         }
 
-        /** Closes the stream with an error. May be called from the thread of a newer stream. */
+        /**
+         * Closes this stream with an error. May be called on another thread, when the peer opens a stream that replaces
+         * this one.
+         */
         private void end(Status status) {
             end(status, new Metadata());
         }

@@ -47,7 +47,10 @@ final class OutboundPeerStream {
     private static final int PROBE_MILLIS = 100;
     private static final int READY_BYTES = 256 << 10;
 
-    /** The trailer that marks a rejection because the caller is a duplicate of the replica that it claims to be. */
+    /**
+     * The gRPC trailer by which a peer says that it rejects the caller for running on a copy of a live replica's data
+     * directory.
+     */
     static final Metadata.Key<String> COPY = Metadata.Key.of("argosy-copy", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Callbacks for the stream's state changes, invoked without holding a lock. */
@@ -55,7 +58,8 @@ final class OutboundPeerStream {
         /**
          * Called when the peer has accepted the stream.
          *
-         * @param incarnation the incarnation ID of the peer's process, or 0 if it reports none
+         * @param session the unique ID of the new stream
+         * @param incarnation the random ID that the peer's process chose at startup, or 0 if it reports none
          */
         void opened(long session, long incarnation);
 
@@ -65,7 +69,7 @@ final class OutboundPeerStream {
         /** Called when a connection is refused, because no process listens at the peer's address. */
         void refused();
 
-        /** Called when the peer rejects this process as a duplicate that runs on a copy of another store. */
+        /** Called when the peer rejects this process for running on a copy of a live replica's data directory. */
         void rejectedAsCopy(String reason);
 
         /** Called when the peer rejects this process because of a different secret, group or version. */
@@ -82,7 +86,10 @@ final class OutboundPeerStream {
 
     private final ReplicaId peer;
     private final InetSocketAddress address;
-    /** The address as host:port. Its toString() would say "unresolved", because each connection resolves it anew. */
+    /**
+     * The peer's address as host:port, for log messages. {@code address.toString()} would include "unresolved", because
+     * the host name is resolved separately for each connection.
+     */
     private final String where;
 
     private final PeerStreamKind kind;
@@ -146,8 +153,8 @@ final class OutboundPeerStream {
     }
 
     /**
-     * Returns the channel of the open stream, so that other RPCs can share it. They must be as small as the stream's
-     * own messages.
+     * Returns the gRPC channel of this stream if it is open, so that other RPCs can share the connection. Those RPCs
+     * must be no larger than the stream's own messages.
      */
     Optional<ManagedChannel> connection() {
         return currentAttempt().filter(ConnectionAttempt::isOpen).map(a -> a.channel);
@@ -182,7 +189,8 @@ final class OutboundPeerStream {
             }
             current = Optional.empty();
             if (wasOpen) {
-                // Reconnect immediately: a refused connection distinguishes a dead peer from a broken stream.
+                // Reconnect immediately, to learn quickly whether the peer has died (the connection is refused) or only
+                // the stream broke.
                 backoffMillis = 0;
                 delayMillis = 0;
             } else {
@@ -200,14 +208,15 @@ final class OutboundPeerStream {
     }
 
     /**
-     * Checks with a plain socket whether a process still listens at the address. A gRPC channel takes ten times as
-     * long.
+     * Checks whether a process still listens at the peer's address. Uses a plain socket, because connecting a gRPC
+     * channel takes ten times as long.
      */
     private void probe(SocketAddress peerAddress) {
         try (Socket socket = new Socket()) {
             socket.connect(peerAddress, PROBE_MILLIS);
         } catch (IOException e) {
-            // Other errors do not show whether the process is alive. The reconnect reports them.
+            // Only a refused connection proves that the peer's process is dead. Other errors are left for the next
+            // reconnect attempt to report.
             if (isRejection(e)) {
                 events.refused();
             }
@@ -239,8 +248,9 @@ final class OutboundPeerStream {
     }
 
     /**
-     * Returns whether the connection was refused, judging by the exception type because messages are localized. A
-     * kernel connect timeout has the same type, but no connection attempt here waits that long.
+     * Returns whether the failure means "connection refused". Checks the exception type, because the message is
+     * localized. A connect timeout in the kernel throws the same type, but this class gives up on connecting before
+     * that timeout.
      */
     private static boolean isRejection(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
@@ -308,7 +318,8 @@ final class OutboundPeerStream {
         }
 
         /**
-         * Sends the queued frames. The flag prevents reentry, because a write may call {@link #onReady} on this thread.
+         * Sends the queued frames while the stream is ready. The {@code flushing} flag prevents reentry, because a
+         * write may call {@link #onReady} on this thread.
          */
         private void flush() {
             if (flushing || call.isEmpty()) {

@@ -19,7 +19,10 @@ import java.util.List;
  */
 final class OutboundRaftFrame {
 
-    /** Size of the buffer for entry headers, and for the rare payload that has no array. */
+    /**
+     * The size of the scratch buffer through which entry headers are written, and the rare payload that is not backed
+     * by an array.
+     */
     private static final int SCRATCH_BYTES = 128;
 
     private final byte[] prefix;

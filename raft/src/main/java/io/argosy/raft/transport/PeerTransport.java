@@ -14,14 +14,17 @@ public interface PeerTransport extends AutoCloseable {
     void start(PeerListener listener);
 
     /**
-     * Sends a message. Appends and their responses use the append connection, and all others the control connection.
+     * Sends a message to a peer. Append requests and responses have their own connection, so that they do not delay
+     * other messages such as heartbeats.
      */
     void send(ReplicaId to, RaftMessage message);
 
     /**
-     * Opens streams to all members of the group. Called when the store joins a group, and after each membership change;
-     * streams to removed replicas close shortly afterwards. Inbound streams are accepted from any store of the group
-     * unless its ID belongs to another store (R36), because a new replica may not be in the local log yet.
+     * Opens streams to all members of the Raft group. Called when this replica joins a group, and after each membership
+     * change. Streams to removed replicas close shortly afterwards.
+     *
+     * <p>Inbound streams are also accepted from unknown replicas of the group, because the local log may not list a new
+     * member yet. They are rejected if the membership lists their replica ID with a different data directory (R36).
      */
     void joinGroup(Membership membership);
 
@@ -42,7 +45,8 @@ public interface PeerTransport extends AutoCloseable {
     CompletableFuture<BulkTransferMessages.Response> bulk(ReplicaId peer, BulkTransferMessages.Request request);
 
     /**
-     * Returns whether the local clock differs from the majority's, so that another replica should be the leader (R62).
+     * Returns whether the local wall clock disagrees with the clocks of a majority of replicas. If so, another replica
+     * should be the leader (R62).
      */
     default boolean hasWrongClock() {
         return false;
@@ -58,12 +62,18 @@ public interface PeerTransport extends AutoCloseable {
      */
     record StoreDescription(RaftMember member, Optional<Membership> membership) {}
 
-    /** Receives transport events. The transport must hold no lock during a call, which may run the event loop. */
+    /**
+     * Receives transport events. The transport must hold no lock while it calls this listener, because the callback may
+     * run the Raft event loop on the calling thread.
+     */
     interface PeerListener {
 
         void received(ReplicaId from, RaftMessage message);
 
-        /** Called when a new append stream to the peer has opened. */
+        /**
+         * Called when a new stream for append requests to the peer has opened. {@code session} is the unique ID of that
+         * stream.
+         */
         void peerReset(ReplicaId peer, long session);
 
         /** Called when the append stream to the peer has broken. */
@@ -78,9 +88,9 @@ public interface PeerTransport extends AutoCloseable {
         StoreDescription describeStore();
 
         /**
-         * Joins this store to the group. The future completes once that is durable.
+         * Makes this replica a member of the given Raft group. The future completes once the membership is on disk.
          *
-         * @param recoveryEpoch 0 unless the group was forcibly recovered
+         * @param recoveryEpoch the number of forced recoveries of the group, normally 0
          */
         CompletableFuture<Void> adoptGroup(String groupName, Membership membership, long recoveryEpoch);
     }

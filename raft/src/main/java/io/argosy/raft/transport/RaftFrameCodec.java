@@ -96,7 +96,7 @@ final class RaftFrameCodec {
         return frame.build();
     }
 
-    /** Copies the frames of the entries into one string of bytes. */
+    /** Encodes the log entries, each as its header and payload, into one byte string. */
     static ByteString encodeEntries(List<LogEntry> entries) {
         ByteBuffer frames = ByteBuffer.allocate(
                 entries.stream().mapToInt(LogEntry::frameBytes).sum());
@@ -193,7 +193,7 @@ final class RaftFrameCodec {
         };
     }
 
-    /** Decodes the request's entries as views of the frame's bytes, without copying. */
+    /** Decodes the log entries of an append request. Their payloads are views of the request's bytes, not copies. */
     private static List<LogEntry> entries(AppendRequest append) throws BadFrameException {
         ByteBuffer bytes = ByteStringArrayView.of(append.getEntries());
         int count = append.getEntryCount();
@@ -235,7 +235,8 @@ final class RaftFrameCodec {
 
     private static RaftMessage.VoteRejection decode(VoteRefusal rejection) {
         return switch (rejection) {
-            // An unknown reason from a newer version can be ignored, because reasons are only informational.
+            // A newer version may send an unknown reason for rejecting a vote. Ignoring it is safe, because the reason
+            // is only informational.
             case VOTE_REFUSAL_NONE, UNRECOGNIZED -> RaftMessage.VoteRejection.NONE;
             case VOTE_REFUSAL_LEADER_ALIVE -> RaftMessage.VoteRejection.LEADER_ALIVE;
             case VOTE_REFUSAL_LOG_BEHIND -> RaftMessage.VoteRejection.LOG_BEHIND;

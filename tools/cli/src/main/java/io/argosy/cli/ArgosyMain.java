@@ -121,14 +121,17 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             CompletionCommand.class,
             HelpCommand.class);
 
-    /** The command line with its subcommands, for tests and embedding. It neither reads nor writes profiles. */
+    /**
+     * Returns the picocli command line with all subcommands, for tests and for programs that embed the CLI. It does not
+     * use the user's saved connection profiles.
+     */
     public static CommandLine commandLine() {
         return commandLineFor(new String[0]);
     }
 
     /**
-     * Returns a command line with only the command that the arguments select. Building all commands would take longer
-     * than running a short one.
+     * Returns a picocli command line that contains only the subcommand that the arguments select. This speeds up
+     * startup, because building all subcommands takes longer than running a short one.
      */
     public static CommandLine commandLineFor(String[] words) {
         return commandLineFor(words, CliEnvironment.embedded());
@@ -152,7 +155,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
                 .setParameterExceptionHandler(failures);
     }
 
-    /** Describes picocli's help command in the same way as all other commands. */
+    /** Rewrites the help text of picocli's built-in help command in the style of the other commands. */
     private static void describeHelp(CommandLine help) {
         help.getCommandSpec()
                 .usageMessage()
@@ -163,8 +166,8 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
     }
 
     /**
-     * Builds only the subcommand that the arguments select if the type is a {@link ParentCommand}, and otherwise the
-     * whole command.
+     * Builds the picocli model of a top-level command. If the command only groups subcommands ({@link ParentCommand}),
+     * builds just the subcommand that the arguments select, to save startup time.
      */
     private static CommandLine selectedCommand(Class<?> type, List<String> words) {
         if (!ParentCommand.class.isAssignableFrom(type)) {
@@ -221,8 +224,8 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
     }
 
     /**
-     * Rewrites {@code help a b} to {@code a b --help}. Drops the arguments after an unknown command, so that
-     * {@code --help} fails too: scripts use it to test whether a command exists.
+     * Rewrites {@code help topic create} to {@code topic create --help}. Also drops all arguments after an unknown
+     * command, so that {@code unknown --help} fails. Scripts rely on that failure to test whether a command exists.
      */
     static String[] normalizeHelp(String[] words) {
         if (words.length > 2 && words[0].equals("help")) {
@@ -236,7 +239,10 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
         return unknown ? new String[] {words[0]} : words;
     }
 
-    /** Returns the charset of the user's shell if it is not UTF-8. The launcher always starts the JVM in UTF-8. */
+    /**
+     * Returns the charset of the user's shell if it is not UTF-8. The launcher script passes it as a system property,
+     * because the script always starts the JVM in UTF-8.
+     */
     private static Optional<Charset> localeCharset() {
         String name = System.getProperty("argosy.locale.charset", "");
         return !name.isEmpty() && Charset.isSupported(name) ? Optional.of(Charset.forName(name)) : Optional.empty();

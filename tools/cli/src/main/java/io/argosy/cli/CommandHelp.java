@@ -55,7 +55,10 @@ final class CommandHelp {
 
     private CommandHelp() {}
 
-    /** Applies the layout to the command and to the subcommands that it has now. */
+    /**
+     * Applies this help layout to the command and its subcommands. Subcommands that are added later do not get the
+     * layout.
+     */
     static void install(CommandLine line) {
         Map<String, IHelpSectionRenderer> sections = new LinkedHashMap<>(line.getHelpSectionMap());
         sections.put(SECTION_KEY_SYNOPSIS, help -> synopsis(help.commandSpec()) + System.lineSeparator());
@@ -108,7 +111,8 @@ final class CommandHelp {
                 .filter(option -> !option.hidden() && Section.of(option) == section)
                 .sorted(Comparator.comparing((OptionSpec option) -> !isRequired(option))
                         .thenComparing(option -> option.longestName().equals("--broker-group"))
-                        // Reflection returns methods in a different order in each run.
+                        // Sort options that are declared on methods by name, because reflection returns methods in no
+                        // fixed order.
                         .thenComparing(option -> option.userObject() instanceof Method ? option.longestName() : ""))
                 .toList();
     }
@@ -138,7 +142,9 @@ final class CommandHelp {
         return text.toString();
     }
 
-    /** Examples are not wrapped, so that they can be copied. */
+    /**
+     * Renders the examples section of the help. Long examples are not wrapped, so that they can be copied into a shell.
+     */
     private static String exampleList(CommandSpec command) {
         List<String> examples = examples(command);
         return examples.isEmpty()

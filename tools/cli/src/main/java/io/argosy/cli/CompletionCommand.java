@@ -31,14 +31,14 @@ import picocli.CommandLine.Spec;
 final class CompletionCommand implements Runnable {
 
     /**
-     * The placeholder for the argument at the cursor while the other arguments are parsed. No shell can pass this
-     * value.
+     * A placeholder for the argument being completed. After parsing, it shows which option or parameter the cursor is
+     * on. It is a NUL character, which no real shell argument can contain.
      */
     private static final String CURSOR = "\0";
 
     /**
-     * The shell function that completes names. It splits COMP_LINE, because COMP_WORDS is also split at the colon of
-     * HOST:PORT.
+     * The shell function that completes topic, consumer group and profile names. It splits COMP_LINE itself, because
+     * Bash's COMP_WORDS breaks HOST:PORT at the colon.
      */
     private static final String NAMES_SCRIPT = """
 
@@ -80,8 +80,8 @@ final class CompletionCommand implements Runnable {
     }
 
     private static String script(CommandLine root) {
-        // Only these options take a name that must be looked up. The script lists all other options with values, so
-        // that completing them does not start a JVM.
+        // Only these options take a name that the completion script must look up by running the CLI. The script gets a
+        // list of all other options with values, so that it does not start a JVM for them.
         List<String> nameOptions = List.of("--profile", "--group", "-g");
         String others = withSubcommands(root)
                 .flatMap(command -> command.getCommandSpec().options().stream())

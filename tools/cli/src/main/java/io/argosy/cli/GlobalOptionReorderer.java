@@ -15,21 +15,21 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Accepts the output, connection, login and TLS options in any position, as in {@code argosy -o json topic list}.
- * Before parsing, each such option that precedes the last word of the command's name moves to the command that declares
- * it.
+ * Lets the user put the output, connection, login and TLS options anywhere, as in {@code argosy -o json topic list}.
+ * Before parsing, it moves such options to the position where picocli expects them, for example to {@code argosy topic
+ * list -o json}.
  */
 final class GlobalOptionReorderer implements IParameterPreprocessor {
 
     /**
-     * Holds the option definitions lazily, so that a command line without leading options does not pay for the
-     * reflection.
+     * Loads the definitions of the global options lazily. Loading needs reflection, which a command line without
+     * leading options can then avoid.
      */
     private static final class OptionSpecHolder {
         static final CommandSpec SPEC = CommandSpec.forAnnotatedObject(new ClusterClientCommand() {});
     }
 
-    /** The options that all commands that contact a cluster share. */
+    /** Returns the global options, which every command that contacts a cluster accepts. */
     static List<OptionSpec> all() {
         return OptionSpecHolder.SPEC.options().stream()
                 .filter(option -> !option.usageHelp() && !option.versionHelp())
@@ -45,7 +45,10 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
         return words.subList(Math.min(at, words.size()), words.size());
     }
 
-    /** Recognizes {@code --output}, {@code --output=json} and {@code -ojson}. */
+    /**
+     * Returns the global option that a command-line word names, in any of the forms {@code --output},
+     * {@code --output=json} and {@code -ojson}.
+     */
     private static Optional<OptionSpec> find(String word) {
         if (!word.startsWith("-") || word.length() < 2) {
             return Optional.empty();
@@ -98,8 +101,8 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
         }
         List<String> reordered = new ArrayList<>(rootOptions);
         reordered.addAll(name);
-        // Pass the options on only to a complete command. If the command name is incomplete or misspelled, the error
-        // must be about that name and not about the options.
+        // Drop the moved options if the subcommand's name is incomplete or misspelled, so that picocli reports the
+        // wrong name instead of an unknown option.
         if (command.subcommands().isEmpty()) {
             reordered.addAll(commandOptions);
         }

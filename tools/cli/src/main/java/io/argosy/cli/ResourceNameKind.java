@@ -23,12 +23,15 @@ enum ResourceNameKind {
     GROUP,
     PROFILE;
 
-    /** The timeout for looking up names. It is short, because the names are only used for hints. */
+    /**
+     * The timeout for fetching topic and consumer group names from the cluster. It is short, because the names serve
+     * only for shell completion and typo suggestions.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * Returns the kind of name that the argument takes, or empty unless it names an existing topic, consumer group or
-     * profile.
+     * Returns whether the argument names an existing topic, consumer group or profile, as the matching kind. Returns
+     * empty for all other arguments.
      */
     static Optional<ResourceNameKind> of(ArgSpec arg) {
         if (arg instanceof OptionSpec option) {

@@ -24,7 +24,7 @@ final class TypoSuggestions {
 
     private TypoSuggestions() {}
 
-    /** Returns a replacement for the first word that the command could not parse. */
+    /** Suggests what the user may have meant by a command-line word that could not be parsed. */
     static Optional<String> forUnmatched(String word, CommandSpec command) {
         if (word.startsWith("-")) {
             String option = word.split("=", 2)[0];

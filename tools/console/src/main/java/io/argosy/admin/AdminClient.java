@@ -100,7 +100,10 @@ public final class AdminClient implements AutoCloseable {
         return secret.isPresent();
     }
 
-    /** Returns the encryptor for users' secrets: local with the cluster secret, and otherwise through a broker. */
+    /**
+     * Returns an object that encrypts users' secrets for storage. It encrypts locally if this client has the cluster
+     * secret, and otherwise asks a broker to do it.
+     */
     public UserSecretSealer sealing() {
         return transport instanceof UserAuthTransport user
                 ? UserSecretSealer.by(this, user)
@@ -156,10 +159,10 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /**
-     * Sends a request to the broker groups in parallel. A broker group that is not connected to a name server gets only
-     * one short attempt, unless that is true for all of them.
+     * Runs a request against each broker group in parallel. A broker group that has lost its connection to the name
+     * servers is probably down, so it gets only one short attempt. If all have lost it, all get the normal timeout.
      *
-     * @return the pending results, as described at {@link ParallelRequests#ask}
+     * @return one supplier per broker group that waits for its result, as in {@link ParallelRequests#ask}
      */
     public <T> List<Supplier<T>> inParallel(List<Group> groups, Function<Group, T> question) {
         List<Group> up = BrokerGroupChooser.up(groups);
@@ -172,7 +175,10 @@ public final class AdminClient implements AutoCloseable {
         return String.join(", ", BrokerGroupChooser.names(groups));
     }
 
-    /** Retries the request until the timeout while no replica responds or leads. Reports a long wait to the listener. */
+    /**
+     * Runs the request, and retries it until the timeout if no replica responds or there is no leader. After one second
+     * of retries, notifies the retry listener so that the user learns why the command waits.
+     */
     public <T> T withRetries(Supplier<T> question) {
         return withRetries(question, CommandFailure::isRetryable);
     }
@@ -230,17 +236,18 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /**
-     * Sends the request to one replica after another, the leader first, until one responds. "No leader" is not retried,
-     * because a change may have been applied before the leader was lost.
+     * Sends the request to one replica of the broker group after another, the leader first, until one responds. Retries
+     * if none responds. Does not retry a "no leader" error, because a change may have been applied before the leader
+     * was lost.
      */
     public <T extends Message> T ask(Group group, Function<AdminBlockingStub, T> call) {
         return ask(group, call, AdminCalls::statusOf);
     }
 
     /**
-     * Sends a request with retries, and judges the response with a custom function.
+     * Sends a request to a broker group with retries, and lets the caller decide which responses count as success.
      *
-     * @param status returns the status that decides whether the response is a success
+     * @param status extracts the status from a response; any status other than OK is thrown as a failure
      */
     public <T> T ask(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
         return withRetries(
@@ -248,7 +255,10 @@ public final class AdminClient implements AutoCloseable {
                 failure -> failure.isRetryable() && failure.code().isEmpty());
     }
 
-    /** Tries each replica once, for callers that have their own retry policy. */
+    /**
+     * Sends the request to one replica of the broker group after another until one responds, without retrying. For
+     * callers that have their own retry policy.
+     */
     public <T extends Message> T askOnce(Group group, Function<AdminBlockingStub, T> call) {
         return askOnce(group, call, AdminCalls::statusOf);
     }
@@ -260,7 +270,8 @@ public final class AdminClient implements AutoCloseable {
     private <T> T tryReplicas(Group group, Function<AdminBlockingStub, T> call, Function<T, AdminStatus> status) {
         List<Replica> order = new ArrayList<>(group.replicas());
         order.removeIf(replica -> transport.address(replica).isEmpty());
-        // Snapshot the unresponsive replicas: other threads update the set, and sort keys must be stable.
+        // Determine the unresponsive replicas before sorting, because other threads may mark more of them and sort keys
+        // must not change.
         List<Replica> silent = order.stream()
                 .filter(replica -> time.wasUnresponsive(transport.address(replica)))
                 .toList();
@@ -279,8 +290,8 @@ public final class AdminClient implements AutoCloseable {
                 if (transport.isRejectionFinal() && e.isRejected()) {
                     throw e;
                 }
-                // Try the other replicas, and keep the most informative error: "no leader" outranks a rejected secret,
-                // which outranks an unreachable replica.
+                // Move on to the next replica, and remember the most informative error. From most to least informative:
+                // no leader, cluster secret rejected, replica unreachable.
                 int weight = e.isRetryable() ? 1 : 2;
                 if (weight > whyWeight) {
                     why = e;
@@ -331,7 +342,10 @@ public final class AdminClient implements AutoCloseable {
         }
     }
 
-    /** Returns the typed operations of a broker group. Each request is sent and retried as by {@link #ask}. */
+    /**
+     * Returns an API with typed admin operations for one broker group. Its requests are sent and retried in the same
+     * way as by {@link #ask}.
+     */
     public BrokerGroupAdmin at(Group group) {
         return new BrokerGroupAdmin() {
             @Override

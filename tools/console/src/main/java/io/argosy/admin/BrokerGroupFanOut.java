@@ -28,9 +28,15 @@ public final class BrokerGroupFanOut {
     private final List<String> wanted;
 
     private boolean partial;
-    /** The unreachable broker groups whose results are missing. */
+    /**
+     * The names of the broker groups that could not be reached. If there are any, the command's result counts as
+     * partial.
+     */
     private final Set<String> skipped = new TreeSet<>();
-    /** The broker groups that were unreachable or had no leader. */
+    /**
+     * The names of the broker groups that were unreachable or had no leader. If there are any, {@code requireAll}
+     * fails.
+     */
     private final Set<String> unavailable = new TreeSet<>();
 
     /** The response of one broker group. */
@@ -43,7 +49,7 @@ public final class BrokerGroupFanOut {
     private record LeaderCheckedResult<T>(T answer, boolean leaderless) {}
 
     /**
-     * Creates an executor for all broker groups.
+     * Creates a fan-out that sends requests to all broker groups.
      *
      * @param say receives notes and warnings for the user
      */
@@ -52,7 +58,7 @@ public final class BrokerGroupFanOut {
     }
 
     /**
-     * Creates an executor for some broker groups.
+     * Creates a fan-out that sends requests to the named broker groups.
      *
      * @param wanted the names of the broker groups to use; empty for all
      */
@@ -61,14 +67,16 @@ public final class BrokerGroupFanOut {
         this.wanted = wanted;
     }
 
-    /** Returns the selected broker groups. */
+    /**
+     * Returns the broker groups that the caller named when creating this object, or all broker groups if it named none.
+     */
     public List<Group> groups(AdminClient admin) {
         return admin.groups(wanted);
     }
 
     /**
-     * Returns the selected broker groups that host the topic. If only one broker group is selected, returns it without
-     * a check.
+     * Returns those of the selected broker groups that host the topic. If only one is selected, it is returned without
+     * asking whether it hosts the topic.
      */
     public List<Group> groupsWith(AdminClient admin, String topic) {
         List<Group> groups = groups(admin);
@@ -85,7 +93,10 @@ public final class BrokerGroupFanOut {
         return parts.stream().map(part -> part.group().name()).collect(Collectors.joining(","));
     }
 
-    /** Like {@link #query}, but also warns that a result may be stale if its broker group has no leader. */
+    /**
+     * Queries the broker groups in parallel, like {@link #query}. Also warns about each broker group without a leader,
+     * because its response may be stale.
+     */
     public <T> List<GroupResult<T>> ask(AdminClient admin, List<Group> groups, Function<Group, T> ask) {
         List<GroupResult<LeaderCheckedResult<T>>> parts =
                 query(admin, groups, group -> new LeaderCheckedResult<>(ask.apply(group), isLeaderless(admin, group)));
@@ -101,21 +112,28 @@ public final class BrokerGroupFanOut {
     }
 
     /**
-     * Returns the responses of the broker groups, which are queried in parallel.
+     * Queries the broker groups in parallel and returns their responses. Skips an unreachable broker group with a
+     * warning, and silently skips one that lacks the requested resource.
      *
-     * @param ask runs on one thread for each broker group; "not found" is ignored if another broker group responds
+     * @param ask sends the request to one broker group; it runs on a separate thread for each
      * @throws CommandFailure if no broker group responds, none has the resource, or one rejects the request
      */
     public <T> List<GroupResult<T>> query(AdminClient admin, List<Group> groups, Function<Group, T> ask) {
         return collect(admin, groups, ask, false);
     }
 
-    /** As {@link #query}, but a rejection is only a warning if another broker group applied the change. */
+    /**
+     * Applies a change to the broker groups in parallel. Unlike in {@link #query}, a rejection by one broker group
+     * causes only a warning, provided that another one applied the change.
+     */
     public <T> List<GroupResult<T>> change(AdminClient admin, List<Group> groups, Function<Group, T> change) {
         return collect(admin, groups, change, true);
     }
 
-    /** As {@link #change}, with the same request for each broker group. */
+    /**
+     * Applies a change by sending the same admin request to each broker group. Failures are handled as in
+     * {@link #change}.
+     */
     public <R extends Message> List<GroupResult<R>> send(
             AdminClient admin, List<Group> groups, Function<AdminBlockingStub, R> call) {
         return change(admin, groups, group -> admin.ask(group, call));
@@ -137,7 +155,8 @@ public final class BrokerGroupFanOut {
             }
         }
         if (parts.isEmpty() && !failures.isEmpty()) {
-            // Report "not found" last, because an unreachable broker group may have the resource.
+            // Every broker group failed. Throw "not found" only if there is no other error, because an unreachable
+            // broker group may have the resource.
             throw failures.stream()
                     .map(GroupResult::answer)
                     .min(Comparator.comparing(CommandFailure::isMissing).thenComparing(e -> !isRejection(e)))
@@ -165,12 +184,15 @@ public final class BrokerGroupFanOut {
         warn(what, why);
     }
 
-    /** Reports a note or a warning beside the result. */
+    /** Shows a note or a warning to the user, separately from the command's result. */
     public void say(String note) {
         say.accept(note);
     }
 
-    /** Marks the result as partial, so that the command exits with code 5. The caller has reported the reason. */
+    /**
+     * Marks the result as partial, so that the command exits with code 5. Prints nothing, so the caller must tell the
+     * user the reason.
+     */
     public void markPartial() {
         partial = true;
     }
@@ -184,7 +206,12 @@ public final class BrokerGroupFanOut {
         requireAll(consequence, "or select the other broker groups with --broker-group");
     }
 
-    /** Like {@link #requireAll(String)}, but suggests the given alternative to waiting. */
+    /**
+     * Fails if any broker group queried so far was unreachable or had no leader.
+     *
+     * @param consequence the part of the error message that says why the broker group is needed
+     * @param otherwise the part of the error message that suggests an alternative to trying again later
+     */
     public void requireAll(String consequence, String otherwise) {
         if (!unavailable.isEmpty()) {
             throw CommandFailure.unreachable(
@@ -193,17 +220,17 @@ public final class BrokerGroupFanOut {
         }
     }
 
-    /** Treats the result as complete without the unreachable broker groups. */
+    /** Stops counting the unreachable broker groups as a partial failure, so that they do not affect the exit code. */
     public void ignoreUnreachable() {
         skipped.clear();
     }
 
     /**
-     * Treats a settings change as complete although some broker groups were unreachable, if they can copy it from the
-     * others later.
+     * Counts a settings change as fully successful although some broker groups were unreachable, because they will copy
+     * the settings from the others when they return. Tells the user so.
      *
-     * @param changedMillis the change's timestamp from a broker group's response; 0 if the settings cannot be copied
-     *     from that broker group
+     * @param changedMillis the change's timestamp from a broker group's response; 0 if the settings will not be copied,
+     *     in which case this method does nothing
      */
     public void deferUnreachable(long changedMillis) {
         if (changedMillis != 0) {
@@ -242,7 +269,8 @@ public final class BrokerGroupFanOut {
     }
 
     private static boolean isLeaderless(AdminClient admin, Group group) {
-        // The broker group has just served the actual request, so a failure here is ignored.
+        // Ignore a failure to get the leader's ID. It is needed only for a warning, and the main request has already
+        // succeeded.
         return CommandFailure.unless(any -> true, () -> admin.describe(group).getLeaderId() == 0)
                 .orElse(false);
     }
@@ -252,14 +280,15 @@ public final class BrokerGroupFanOut {
         return partial || !skipped.isEmpty() ? CliExitCodes.PARTIAL : CliExitCodes.OK;
     }
 
-    /** Whether the caller named the broker groups. */
+    /** Returns whether the caller named specific broker groups instead of using all of them. */
     public boolean isSelective() {
         return !wanted.isEmpty();
     }
 
     /**
-     * Returns the broker group that issued a recall handle or transaction ID. If the text names no selected broker
-     * group, returns any available one, so that a broker reports the error.
+     * Returns the broker group whose name is encoded in a transaction ID or in the recall handle of a delayed message.
+     * If no selected broker group has that name, returns any available one, which will reject the handle with a proper
+     * error.
      */
     public Group issuerOf(AdminClient admin, String handle) {
         List<Group> groups = groups(admin);

@@ -99,7 +99,8 @@ public record ClusterConnectionConfig(
     /**
      * Opens a client for sending, receiving and route queries.
      *
-     * @param patience how long to wait for a cluster that accepts connections, if that is longer than the timeout
+     * @param patience an extended timeout, which replaces the normal one if the cluster accepts connections but
+     *     responds slowly
      */
     public RetryingClusterClient client(Duration patience) {
         CommandFailure.usageIf(tls.problem);
@@ -124,12 +125,18 @@ public record ClusterConnectionConfig(
         }
     }
 
-    /** Returns the files for an admin port that requires a client certificate; empty unless all of them are set. */
+    /**
+     * Returns the client certificate, key and CA for connecting to an admin port that requires mutual TLS. Returns
+     * empty unless all three are configured.
+     */
     public Optional<PeerFiles> peerFiles() {
         return tls.certificate.flatMap(own -> tls.authority.map(authority -> new PeerFiles(own, authority)));
     }
 
-    /** Returns the settings for a user's admin requests, which go to the client ports. */
+    /**
+     * Returns the client settings for admin requests that authenticate as a user. Such requests go to the brokers'
+     * client ports instead of their admin ports.
+     */
     ClientSettings clientSettings() {
         CommandFailure.usageIf(tls.problem);
         return new ClientSettings(

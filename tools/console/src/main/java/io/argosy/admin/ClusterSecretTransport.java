@@ -51,7 +51,7 @@ public final class ClusterSecretTransport implements AdminTransport {
         return replica.adminAddress();
     }
 
-    /** Connects with the full timeout. */
+    /** Connects to an admin port, waiting up to the timeout that was given to the constructor. */
     public ManagedChannel connect(String address) {
         return connect(address, timeout);
     }
@@ -86,8 +86,8 @@ public final class ClusterSecretTransport implements AdminTransport {
     }
 
     /**
-     * Converts a gRPC error. The server has accepted the secret, so UNIMPLEMENTED means an older broker and not a wrong
-     * port.
+     * Converts the gRPC error of a request into a failure for the user. The connection is already authenticated, so
+     * UNIMPLEMENTED cannot mean a wrong port; it means that the broker is too old for the request.
      */
     @Override
     public CommandFailure explain(String address, Status status) {
@@ -125,7 +125,10 @@ public final class ClusterSecretTransport implements AdminTransport {
         };
     }
 
-    /** Returns false, because misconfigured servers may have different secrets. */
+    /**
+     * Returns false: another replica may accept the cluster secret that one has rejected, because misconfigured servers
+     * can have different secrets.
+     */
     @Override
     public boolean isRejectionFinal() {
         return false;

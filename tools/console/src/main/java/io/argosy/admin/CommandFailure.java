@@ -148,7 +148,7 @@ public final class CommandFailure extends RuntimeException {
         return exitCode == CliExitCodes.REFUSED;
     }
 
-    /** Whether a retry of the same request has the same outcome. */
+    /** Returns whether retrying is pointless, because the request was rejected or the command line is invalid. */
     public boolean isPermanent() {
         return isRejected() || exitCode == CliExitCodes.USAGE;
     }
@@ -157,12 +157,15 @@ public final class CommandFailure extends RuntimeException {
         return exitCode == CliExitCodes.NOT_REACHABLE;
     }
 
-    /** Returns the response, or nothing if the resource does not exist. */
+    /** Runs the request and returns its response, or empty if it fails because the resource does not exist. */
     public static <T> Optional<T> unlessMissing(Supplier<T> request) {
         return unless(CommandFailure::isMissing, request);
     }
 
-    /** Returns the response, or nothing if the request fails in the tolerated way. */
+    /**
+     * Runs the request and returns its response. Returns empty if it fails and {@code tolerated} accepts the failure;
+     * other failures are rethrown.
+     */
     public static <T> Optional<T> unless(Predicate<CommandFailure> tolerated, Supplier<T> request) {
         try {
             return Optional.of(request.get());

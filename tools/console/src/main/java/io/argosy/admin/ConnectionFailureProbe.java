@@ -11,16 +11,16 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Probes a cluster's endpoints over TCP to explain a connection failure. On a busy machine, a request can time out
- * before the client has reported the cause.
+ * Opens plain TCP connections to a cluster's endpoints, to tell the user why a request failed. This is needed because
+ * on a busy machine a request can time out before the client library has learned the cause.
  */
 public final class ConnectionFailureProbe {
 
     private static final int CONNECT_MILLIS = 1000;
 
     /**
-     * The hint appended when the name server responds but the replicas do not. Replicas accept no clients while there
-     * is no leader.
+     * The hint added to an error when the name server responds but the brokers do not. The likely cause is a missing
+     * leader, because brokers then accept no clients.
      */
     public static final String LEADERLESS =
             "; 'argosy raft status' shows whether there is a leader and which replicas are missing";
@@ -47,9 +47,11 @@ public final class ConnectionFailureProbe {
     }
 
     /**
-     * Explains a failed request: reports unreachable endpoints if that is the cause, and otherwise the client's error.
+     * Builds the error message for a failed request. If no endpoint accepts connections, the message says so; otherwise
+     * it repeats the client library's error.
      *
-     * @param perhaps a hint about the likely cause, appended to the client's error
+     * @param seen the client library's error message
+     * @param perhaps a hint about the likely cause, appended to {@code seen}
      */
     public static String explain(ClusterConnectionConfig access, String seen, String perhaps) {
         String told = access.profile().map(name -> "profile '" + name + "'").orElse("--endpoints");

@@ -45,8 +45,8 @@ public final class MissingTopicErrors {
     }
 
     /**
-     * Returns the error text for a cluster without registered broker groups. A name server cannot tell whether a group
-     * was never created, is down or is restarting, so the text refers the user to the brokers.
+     * Returns the error text for a name server at which no broker group is registered. The text tells the user to check
+     * the brokers, because the name server cannot know whether they were never started, are down or are restarting.
      */
     static String noGroup(String endpoints) {
         return NO_GROUP + " at " + endpoints + NEXT_STEP;

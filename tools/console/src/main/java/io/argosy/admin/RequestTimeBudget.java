@@ -8,17 +8,21 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Divides {@code --timeout} among the replicas, connections and attempts of one admin request. A replica that has timed
- * out before gets a smaller share. Thread-safe; each thread has its own deadline.
+ * Divides the timeout of one admin request among the replicas that it tries, so that one unresponsive replica cannot
+ * use it up. A replica that has timed out before gets less time. Thread-safe; each thread has its own deadline.
  */
 final class RequestTimeBudget {
 
     /**
-     * The minimum time for one step. With less, a step near the deadline could mark a healthy replica as unresponsive.
+     * The minimum time allowed for connecting or for a response, even if the deadline is closer. With less time, a
+     * healthy replica could be mistaken for an unresponsive one.
      */
     private static final Duration STEP_MIN = Duration.ofSeconds(1);
 
-    /** A previously unresponsive replica gets the timeout divided by this number to accept a connection. */
+    /**
+     * A replica that has timed out before gets at most 1/N of the request timeout to accept a connection, where N is
+     * this number.
+     */
     private static final int SILENT_PARTS = 5;
 
     private final Duration timeout;
@@ -31,12 +35,18 @@ final class RequestTimeBudget {
         this.nanoClock = nanoClock;
     }
 
-    /** Runs the request under one deadline. A nested call shares the outer deadline. */
+    /**
+     * Runs a request with the timeout as the deadline for all its attempts. If the thread is already inside such a
+     * request, the outer deadline applies.
+     */
     <T> T once(Supplier<T> question) {
         return within(timeout, question);
     }
 
-    /** Runs the request with an expired deadline, so that each step gets one short attempt. */
+    /**
+     * Runs a request with a deadline that has already passed, so that it is not retried and each network call gets only
+     * the minimum time.
+     */
     <T> T briefly(Supplier<T> question) {
         return within(Duration.ZERO, question);
     }
@@ -64,16 +74,20 @@ final class RequestTimeBudget {
     }
 
     /**
-     * Returns the time allowed for connecting, which is where a frozen or powered-off replica is detected.
+     * Returns the time allowed for connecting to a replica. A frozen or powered-off replica uses up all of this time,
+     * so it may be only a part of what is left.
      *
-     * @param othersFollow whether other replicas remain to be tried; half of the time is reserved for them
+     * @param othersFollow whether other replicas remain to be tried; half of the remaining time is reserved for them
      */
     Duration toConnect(String address, boolean othersFollow) {
         Duration share = othersFollow ? left().dividedBy(2) : left();
         return step(wasUnresponsive(address) ? shorter(share, timeout.dividedBy(SILENT_PARTS)) : share);
     }
 
-    /** Returns the time allowed for a response. This is all remaining time, because a search may need it. */
+    /**
+     * Returns how long to wait for a connected replica's response. This is all the time left, because some requests,
+     * such as message searches, are slow.
+     */
     Duration toAnswer() {
         return step(left());
     }

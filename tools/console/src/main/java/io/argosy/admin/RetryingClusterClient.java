@@ -33,7 +33,8 @@ public final class RetryingClusterClient implements AutoCloseable {
     /**
      * Wraps a client.
      *
-     * @param patience how long to wait for a cluster that accepts connections, if that is longer than {@code --timeout}
+     * @param patience an extended timeout, which replaces {@code --timeout} if the cluster accepts connections but
+     *     responds slowly
      */
     RetryingClusterClient(ArgosyClient client, ClusterConnectionConfig access, Duration patience) {
         this.client = client;
@@ -51,12 +52,12 @@ public final class RetryingClusterClient implements AutoCloseable {
     }
 
     /**
-     * Runs the request with retries on another thread. Interrupts it at the deadline, because the client's own timeouts
-     * may be longer.
+     * Runs the request with retries on another thread, and interrupts that thread at the deadline, because the Java
+     * client's own timeouts may be longer.
      *
-     * @param time how long to retry; if it equals {@code --timeout}, it is extended for a slow cluster that accepts
-     *     connections
-     * @throws ArgosyException the rejection, or the last error before the deadline
+     * @param time how long to retry; the default {@code --timeout} value may be extended if the cluster is reachable
+     *     but slow
+     * @throws ArgosyException if the request is rejected, or still fails at the deadline
      * @throws CommandFailure if there was no response at all
      */
     public <T> T ask(Duration time, Function<ArgosyClient, T> question) {
@@ -109,7 +110,8 @@ public final class RetryingClusterClient implements AutoCloseable {
     }
 
     /**
-     * Returns whether each broker group has a replica that accepts connections. Replicas without a leader accept none.
+     * Returns whether each broker group has a replica that accepts client connections. A replica refuses them while its
+     * broker group has no leader.
      */
     private boolean acceptsClients() {
         try {
@@ -137,14 +139,14 @@ public final class RetryingClusterClient implements AutoCloseable {
         try {
             return ask(time, asked -> asked.describeCluster(time));
         } catch (ArgosyException.NotReachable e) {
-            // Any server can describe the cluster, so a missing leader is not the cause.
+            // Omit the hint about a missing leader, because describing the cluster does not need a leader.
             throw CommandFailure.unreachable(ConnectionFailureProbe.explain(access, e.getMessage(), ""));
         }
     }
 
     /**
-     * Returns a builder for a producer whose sends complete within {@code --timeout}. Time already spent without a
-     * response is deducted, up to half of the timeout.
+     * Returns a builder for a producer whose sends time out after {@code --timeout}. If the cluster has not responded
+     * to this client yet, the time already spent waiting is deducted, but at most half of the timeout.
      */
     public Producer.Builder producer() {
         Duration half = access.timeout().dividedBy(2);

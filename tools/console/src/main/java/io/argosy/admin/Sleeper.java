@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Blocking waits of commands and admin operations. */
+/** Sleep and rate-limiting methods for CLI commands and admin operations. */
 public final class Sleeper {
 
     private Sleeper() {}
@@ -22,7 +22,10 @@ public final class Sleeper {
         }
     }
 
-    /** Limits a sender's rate: blocks until {@code sent} messages are allowed since {@code startNanos}. */
+    /**
+     * Limits a sender to {@code perSecond} messages per second. Blocks until enough time has passed since
+     * {@code startNanos} for the {@code sent} messages so far.
+     */
     public static void pace(long startNanos, long sent, int perSecond) {
         long dueNanos = startNanos + sent * 1_000_000_000L / perSecond;
         for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {

@@ -33,7 +33,10 @@ public final class TopicBrowser implements AutoCloseable {
     public interface StartPosition {
         long in(PullConsumer consumer, QueueRef queue);
 
-        /** Returns the offset below which messages are hidden. It may lie beyond the end of a short queue. */
+        /**
+         * Returns the lowest offset that the user asked to see. If a queue has not reached that offset yet, reading
+         * starts at the queue's end, and the browser drops new messages below the offset.
+         */
         default long firstOffset() {
             return 0;
         }
@@ -43,11 +46,14 @@ public final class TopicBrowser implements AutoCloseable {
     private final PullConsumer consumer;
     private final Set<String> tags;
     private final long firstOffset;
-    /** The end offset at the start of reading, for each queue that has not been read up to that offset. */
+    /**
+     * The queues that still have unread messages from before this browser was opened. Each maps to its end offset at
+     * that time.
+     */
     private final Map<QueueRef, Long> unfinished = new HashMap<>();
 
     private final String topic;
-    /** Tracks queues that are added to the topic. Empty if only one queue is read. */
+    /** Starts reading queues that are added to the topic later. Empty if the user selected a single queue. */
     private final Optional<NewQueueAutoAssigner> whole;
 
     /**
@@ -129,7 +135,10 @@ public final class TopicBrowser implements AutoCloseable {
         }
     }
 
-    /** Parses the value of {@code --from}. */
+    /**
+     * Parses the {@code --from} option, which says where reading starts: "beginning", "end", an offset, -N for the last
+     * N messages, or a time.
+     */
     public static StartPosition start(String where) {
         if (where.equals("beginning")) {
             return PullConsumer::beginningOffset;
@@ -171,7 +180,8 @@ public final class TopicBrowser implements AutoCloseable {
     }
 
     /**
-     * Returns whether all queues are read to their current end. This distinguishes idle producers from a slow cluster.
+     * Returns whether all queues have been read to their current end. If no messages arrive although this returns
+     * false, the cluster is slow rather than the topic idle.
      */
     public boolean isAtEnd() {
         return consumer.assigned().stream()

@@ -58,7 +58,8 @@ final class UserAuthTransport implements AdminTransport {
     }
 
     /**
-     * Runs the action once the channel has connected or failed. After a failure, the first request reports the cause.
+     * Runs the action once the channel has either connected or failed to connect. A failure is not reported here,
+     * because the first request on the channel will report its cause.
      */
     private static void whenSettled(ManagedChannel channel, Runnable action) {
         ConnectivityState state = channel.getState(true);

@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
  */
 final class AccessTokenAuthenticator {
 
-    /** The header that the console's pages send with every API request. */
+    /** The HTTP header in which the console's pages send the access token or session key with every API request. */
     static final String HEADER = "X-Argosy-Console";
 
     private static final int TOKEN_BYTES = 16;

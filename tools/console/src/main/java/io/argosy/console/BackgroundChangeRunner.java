@@ -18,9 +18,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * Runs the console's changes on background threads, so that a long command such as a rate-limited redrive outlives its
- * HTTP request. The number of threads is limited. To keep one user from taking all of them, a user can start a command
- * only while running fewer commands than there are free threads.
+ * Runs the web console's cluster changes on background threads, so that a long one, such as a rate-limited dead-letter
+ * redrive, can outlive its HTTP request. The number of threads is limited. So that one user cannot take them all, a
+ * user's command is rejected once that user occupies as many threads as remain free.
  */
 final class BackgroundChangeRunner implements AutoCloseable {
 
@@ -28,7 +28,10 @@ final class BackgroundChangeRunner implements AutoCloseable {
 
     private final Duration patience;
 
-    /** The user of each running command. The list's size bounds the number of threads. Guarded by itself. */
+    /**
+     * The name of the user who started each running command. Its size is checked to limit the number of threads. Access
+     * is synchronized on the list.
+     */
     private final List<String> running = new ArrayList<>();
 
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
@@ -49,9 +52,10 @@ final class BackgroundChangeRunner implements AutoCloseable {
     }
 
     /**
-     * Runs a command, and returns its result, or empty if it is still running after the wait.
+     * Starts a command on a background thread and waits a limited time for it. Returns its result, or empty if it is
+     * still running.
      *
-     * @param user the user's name; empty if the console has no logins, in which case all slots may be used
+     * @param user the user's name; empty if the console has no logins, in which case no per-user limit applies
      */
     Optional<ChangeOutput> run(String user, Supplier<ChangeOutput> change) {
         synchronized (running) {

@@ -115,8 +115,8 @@ record CachedClusterSnapshot(
     }
 
     /**
-     * Sums a rate over topics or consumer groups, skipping new ones that have no rate yet. Empty if the snapshot is
-     * incomplete.
+     * Sums a message rate over the given topics or consumer groups, skipping new ones that have no rate yet. Returns
+     * empty if some broker group did not report statistics.
      */
     <T> OptionalDouble sum(List<T> all, Function<T, OptionalDouble> rate) {
         List<OptionalDouble> measured =
@@ -184,8 +184,8 @@ record CachedClusterSnapshot(
         }
 
         /**
-         * Returns the group's health. It never counts as keeping up while a broker group is unreachable, because lag
-         * may be hidden there.
+         * Returns the consumer group's health. Reports "unknown" instead of "keeping up" while a broker group is
+         * unreachable, because the consumer group may have lag there.
          */
         ConsumerGroupHealth state() {
             ConsumerGroupHealth state = facts.state();

@@ -22,7 +22,10 @@ final class CachedQuery<R extends QueryResult> {
 
     private long atNanos;
 
-    /** Returns the last result, or throws the last failure; null before the first query. */
+    /**
+     * The cached outcome, as a supplier that returns the last result or rethrows the last failure. Null before the
+     * first query.
+     */
     private @Nullable Supplier<R> last;
 
     CachedQuery(ClusterQueryRunner reader, ClusterQuery<R> query, LongSupplier nanoClock) {

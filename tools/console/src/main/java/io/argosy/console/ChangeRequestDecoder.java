@@ -38,8 +38,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the request of a button into a {@link ClusterChange}. A page sends the words of the equivalent CLI command, which it
- * also shows. Only the operations and options that the pages use are accepted.
+ * Decodes the request that a button in the web console sends into a {@link ClusterChange}. The request consists of the
+ * arguments of the equivalent CLI command, which the page also shows to the user. Only the commands and options that
+ * the console uses are accepted.
  */
 final class ChangeRequestDecoder {
 
@@ -48,7 +49,12 @@ final class ChangeRequestDecoder {
     private static final Set<String> FLAGS =
             Set.of("--replace", "--to-earliest", "--to-latest", "--dry-run", "--yes", "--only-this-group");
 
-    /** @param options the accepted options, separated by spaces */
+    /**
+     * A CLI command that the web console may run.
+     *
+     * @param nameCount the number of positional arguments that the command requires
+     * @param options the accepted options, separated by spaces
+     */
     private record Operation(
             String command, int nameCount, String options, Function<ChangeRequestDecoder, ClusterChange> decode) {}
 
@@ -74,7 +80,11 @@ final class ChangeRequestDecoder {
     private final Map<String, String> options = new HashMap<>();
     private final List<String> names = new ArrayList<>();
 
-    /** @throws CommandFailure if the console does not offer the command or one of its options */
+    /**
+     * Parses the arguments of a CLI command, such as {@code topic create orders}.
+     *
+     * @throws CommandFailure if the console does not offer the command or one of its options
+     */
     ChangeRequestDecoder(List<String> words) {
         List<String> command = words.subList(0, words.get(0).equals("produce") ? 1 : Math.min(2, words.size()));
         operation = OPERATIONS.stream()
@@ -101,7 +111,11 @@ final class ChangeRequestDecoder {
         }
     }
 
-    /** @throws CommandFailure if a name or a value is missing or invalid */
+    /**
+     * Builds the cluster change that the command's arguments describe.
+     *
+     * @throws CommandFailure if a positional argument or an option value is missing or invalid
+     */
     ClusterChange change() {
         CommandFailure.usageIf(
                 names.size() != operation.nameCount,

@@ -55,8 +55,8 @@ final class ClusterPoller implements AutoCloseable {
     private static final Duration PAUSE_MAX = Duration.ofSeconds(20);
 
     /**
-     * The cluster status query. It skips the consumer group checks, because this poller's repeated samples give better
-     * results for them.
+     * The query for the cluster's status, without consumer group checks. The poller judges consumer groups itself,
+     * because its repeated samples also give it their rates.
      */
     static final DescribeCluster STATUS = new DescribeCluster(false);
 
@@ -70,7 +70,10 @@ final class ClusterPoller implements AutoCloseable {
     /** The previous sample of each consumer group in each broker group. */
     private final Map<String, GroupStatsSample> before = new HashMap<>();
 
-    /** The dead-letter and redrive statistics at the time of the last count, used to detect changes. */
+    /**
+     * The statistics of the dead-letter topics and their redrive offsets when dead letters were last counted. The count
+     * is repeated only if they change.
+     */
     private List<Object> letterSigns = List.of();
 
     private List<DeadLetterTotals> lettersCounted = List.of();
@@ -79,8 +82,8 @@ final class ClusterPoller implements AutoCloseable {
     private volatile boolean guarded;
 
     /**
-     * Whether the access control mode is known. Nothing is shown before that, because the token must not grant access
-     * if logins are required.
+     * Whether the cluster's access control mode has been fetched yet. Until then the console shows no data, because its
+     * access token must not be honored if the cluster requires user logins.
      */
     private boolean knowsAccess;
 
@@ -99,7 +102,7 @@ final class ClusterPoller implements AutoCloseable {
         return snapshot;
     }
 
-    /** Returns whether the cluster's access control mode is {@code log} or {@code on}. */
+    /** Returns whether console users must log in, which is the case unless the cluster's access control is off. */
     boolean requiresLogin() {
         return guarded;
     }
@@ -110,7 +113,8 @@ final class ClusterPoller implements AutoCloseable {
     }
 
     /**
-     * Restarts the rate measurement after an offset reset, so that skipped messages do not count as consumed.
+     * Restarts the measurement of a consumer group's consumption rate after its offsets were reset, so that skipped
+     * messages do not count as consumed.
      */
     void onOffsetReset(String group) {
         thread.execute(() -> rates.forEach((key, rate) -> {
@@ -183,7 +187,7 @@ final class ClusterPoller implements AutoCloseable {
         }
     }
 
-    /** Fails if no broker responds, because each further query would wait for its timeout. */
+    /** Aborts the poll if no broker responds, because each of the remaining queries would only wait for its timeout. */
     private static void requireBroker(CachedClusterSnapshot.Status cluster) {
         List<String> gone = cluster.troubles().stream()
                 .filter(issue -> issue.kind() == HealthIssueKind.NO_BROKER)
@@ -197,8 +201,8 @@ final class ClusterPoller implements AutoCloseable {
     private List<TopicSummary> topics(List<ListTopics.Row> items, long nowMillis, boolean whole) {
         List<TopicSummary> topics = new ArrayList<>();
         AggregatedGroupStats.groupBy(items, row -> row.topic().name()).forEach((name, rows) -> {
-            // Measure each broker group separately, so that its return after an outage does not look like a burst of
-            // messages.
+            // Measure the topic's write rate per broker group. In a combined counter, a broker group that returns from
+            // an outage would look like a burst of messages.
             List<OptionalDouble> measured =
                     rows.stream().map(row -> written(row, nowMillis)).toList();
             OptionalDouble rate = SlidingRateMeter.sum(measured, each -> each);
@@ -300,7 +304,10 @@ final class ClusterPoller implements AutoCloseable {
         return new GroupSummary(facts, whole, rows, speeds, letters, List.copyOf(topics), past);
     }
 
-    /** Returns whether the counters changed for a reason other than sending and consuming, such as an offset reset. */
+    /**
+     * Returns whether a consumer group's message counters jumped between two samples for a reason other than sending
+     * and consuming, such as an offset reset. Rates computed across such a jump would be wrong.
+     */
     private static boolean isMoved(GroupStatsSample last, GroupStatsSample row) {
         GroupFigures before = last.figures();
         GroupFigures now = row.figures();

@@ -31,7 +31,7 @@ public interface ClusterQueryRunner {
         return read(query).report();
     }
 
-    /** Returns a result that goes to the browser unchanged. */
+    /** Runs a query, and returns its result as a JSON document that can be sent to the browser as is. */
     default JsonNode json(ClusterQuery<?> query) {
         return report(query).document();
     }

@@ -47,8 +47,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Serves the console's JSON API for one identity. Lists are paginated from the cached cluster snapshot; detail pages
- * query the cluster.
+ * Serves the web console's JSON API with the permissions of one logged-in user, or of the console itself. Lists are
+ * paginated from the cached cluster snapshot; detail pages query the cluster.
  */
 final class ConsoleApiHandler {
 
@@ -57,7 +57,10 @@ final class ConsoleApiHandler {
     /** The maximum number of transactions listed per broker group. */
     private static final int TRANSACTIONS_MAX = 100;
 
-    /** The maximum number of deleted topics, and of deleted consumer groups, that are listed. */
+    /**
+     * The console's list of restorable resources shows at most this many deleted topics, and as many deleted consumer
+     * groups.
+     */
     private static final int DELETED_SHOWN = 100;
 
     private static final int LETTERS_SHOWN = 8;
@@ -84,10 +87,10 @@ final class ConsoleApiHandler {
     private final String user;
 
     /**
-     * Creates the API for one identity.
+     * Creates the API handler for a logged-in user, or for the console itself if there are no logins.
      *
-     * @param sight supplies the part of the cluster snapshot that this identity may see
-     * @param backend the cluster access of the user, or of the console itself
+     * @param sight supplies the part of the cached cluster snapshot that the user may see
+     * @param backend runs queries and changes with the user's credentials
      * @param user the user's name; empty for the console itself
      */
     ConsoleApiHandler(
@@ -222,7 +225,10 @@ final class ConsoleApiHandler {
         return new JsonResponse(200, answer);
     }
 
-    /** Adds the most recently deleted resources and their total number. */
+    /**
+     * Adds the most recently deleted topics or consumer groups to the response, along with the number of all restorable
+     * ones.
+     */
     private void deleted(ObjectNode answer, DeletedResource.Kind kind) {
         ListResult<DeletedResource> all = reader.report(new ListDeletedResources(kind));
         ArrayNode shown =
@@ -231,8 +237,8 @@ final class ConsoleApiHandler {
     }
 
     /**
-     * Counts delayed messages in 15-minute intervals, which the page groups into local hours. Returns an empty object
-     * if the user may not see cluster-wide counts.
+     * Counts the delayed messages that are due in the next 24 hours. Uses 15-minute intervals, so that the browser can
+     * group them into hours of its own time zone. Returns an empty object if the user may not see cluster-wide counts.
      */
     private JsonNode hours() {
         return CommandFailure.unless(
@@ -249,7 +255,8 @@ final class ConsoleApiHandler {
             return JsonResponse.error(404, "unknown API path");
         }
         if (watcher.snapshot().cluster().isEmpty()) {
-            // Until the access control mode is known, the request may need a login.
+            // Reject changes until the console has reached the cluster, because it cannot know yet whether a login is
+            // required.
             return JsonResponse.error(503, "the console has not connected to the cluster yet; retry in a moment");
         }
         ChangeRequestDecoder decoded;
@@ -271,7 +278,7 @@ final class ConsoleApiHandler {
                         .put("err", answer.err().strip().replaceFirst("^argosy: ", "")));
     }
 
-    /** Adds the remaining data of each draining broker group that reports it. */
+    /** Adds to the response what still prevents the removal of each broker group that is being drained. */
     private void drainStatus(ObjectNode answer, CachedClusterSnapshot.Status cluster) {
         ObjectNode left = answer.putObject("left");
         if (cluster.groups().stream().anyMatch(ClusterDescription.Group::leaving)) {
@@ -352,11 +359,11 @@ final class ConsoleApiHandler {
     }
 
     /**
-     * Adds the dead-letter details of a consumer group.
+     * Adds a consumer group's dead-letter counts, failure reasons and newest dead letters to the response.
      *
      * @param group the consumer group, which may have been deleted
-     * @param query may contain {@code counted} from the previous response; the messages are not read again while it
-     *     matches
+     * @param query the URL parameters; {@code counted} works like an ETag, so the messages are not read again if it is
+     *     still current
      */
     private void letters(ObjectNode answer, CachedClusterSnapshot known, String group, Map<String, String> query) {
         Optional<DeadLetterTotals> sum = known.lettersOf(group);
@@ -414,7 +421,10 @@ final class ConsoleApiHandler {
                 .orElse(List.of());
     }
 
-    /** Adds each connected consumer's rate in messages per second, summed over all broker groups. */
+    /**
+     * Adds each connected consumer's consumption rate to {@code members}, in messages per second summed over all broker
+     * groups.
+     */
     private static void members(ObjectNode members, List<ListClients.Row> clients) {
         Map<String, Double> rates = new LinkedHashMap<>();
         for (ListClients.Row row : clients) {

@@ -45,7 +45,10 @@ final class ConsoleAuthenticator {
         this.forUser = forUser;
     }
 
-    /** Returns the API for the request's identity, or empty if the request is not authenticated. */
+    /**
+     * Returns the API handler that acts with the permissions of the request's sender, or empty if the request is not
+     * authenticated.
+     */
     Optional<ConsoleApiHandler> authenticate(HttpExchange exchange) {
         if (wantsUsers.getAsBoolean()) {
             return sessions.of(exchange).map(LoginSessionStore.Session::api);
@@ -66,7 +69,8 @@ final class ConsoleAuthenticator {
 
     /** Logs in the user whose name and secret the request contains. The response contains the session key. */
     JsonResponse logIn(HttpExchange exchange, JsonNode request) {
-        // Prevent login CSRF: a form on another site cannot send this header.
+        // Require the console's custom HTTP header even for a login. This prevents login CSRF, because a form on
+        // another site cannot set the header.
         if (!wantsUsers.getAsBoolean()
                 || AccessTokenAuthenticator.header(exchange).isEmpty()) {
             return unauthorized();
@@ -80,8 +84,8 @@ final class ConsoleAuthenticator {
         try {
             var caller = backend.reader().report(new DescribeCurrentUser()).caller();
             if (!caller.getUser().equals(user)) {
-                // Reject the login, because the cluster identified another user. If the entered name cannot be used in
-                // a request signature, the cluster may authenticate the console's own TLS certificate instead.
+                // The cluster authenticated a different user than the one entered, so reject the login. This happens if
+                // the entered name cannot be signed, and the cluster falls back to the console's own TLS certificate.
                 return JsonResponse.error(403, "there is no such user");
             }
         } catch (CommandFailure e) {

@@ -9,7 +9,10 @@ public record ConsoleBackend(ClusterQueryRunner reader, ClusterChangeRunner chan
         return new ConsoleBackend(ClusterQueryRunner.of(cluster), ClusterChangeRunner.of(cluster));
     }
 
-    /** Creates the backend of a user. The cluster checks the secret with each request. */
+    /**
+     * Creates a backend that acts with a user's credentials. The secret is not verified here, but by the cluster on
+     * each request.
+     */
     @FunctionalInterface
     public interface UserBackendFactory {
         ConsoleBackend as(String user, String secret);

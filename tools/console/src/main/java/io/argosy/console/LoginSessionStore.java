@@ -19,7 +19,10 @@ import java.util.stream.Stream;
  */
 final class LoginSessionStore {
 
-    /** The time without requests after which a session expires. An open page polls every few seconds. */
+    /**
+     * A session expires after this long without a request. An open console page polls every few seconds, which keeps
+     * its session alive.
+     */
     static final Duration IDLE = Duration.ofMinutes(30);
 
     /** The maximum lifetime of a session, regardless of activity. */
@@ -88,11 +91,12 @@ final class LoginSessionStore {
     }
 
     /**
-     * Sets the cookie without a path, so that it applies to the {@code api} directory wherever a proxy mounts the
-     * console.
+     * Sets the session cookie. It has no Path attribute, so the browser scopes it to the {@code api} directory under
+     * whatever prefix a proxy serves the console.
      */
     private void setCookie(HttpExchange exchange, String value, long seconds) {
-        // Use the Origin header, because only the browser knows whether a proxy terminates TLS.
+        // Decide from the browser's Origin header whether the cookie is Secure, because a proxy may terminate TLS
+        // without the console knowing.
         boolean tls =
                 String.valueOf(exchange.getRequestHeaders().getFirst("Origin")).startsWith("https://");
         exchange.getResponseHeaders()

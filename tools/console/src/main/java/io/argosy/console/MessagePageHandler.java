@@ -26,8 +26,8 @@ final class MessagePageHandler {
     }
 
     /**
-     * Adds one page of search results. Without a topic, searches all topics for the key, or lists the busiest topic if
-     * there is no key either.
+     * Adds one page of message search results to the response. If the query has a key but no topic, all topics are
+     * searched. If it has neither, the busiest topic is listed.
      */
     void list(ObjectNode answer, CachedClusterSnapshot known, Map<String, String> query) {
         String topic = query.getOrDefault("topic", "");
@@ -80,7 +80,10 @@ final class MessagePageHandler {
                 .replaceFirst("^(\\d{4}-\\d\\d-\\d\\d)[T ]([\\d:.]+)$", "$1T$2Z");
     }
 
-    /** Returns how many messages with the cursor's timestamp were shown on earlier pages. */
+    /**
+     * Returns the {@code skip} parameter of the paging cursor: how many messages at the start of this page were already
+     * shown, because they share a timestamp with the previous page's last message.
+     */
     private static int skip(Map<String, String> query) {
         return Math.min(PagedListJson.number(query.getOrDefault("skip", "0")), SKIP_MAX);
     }

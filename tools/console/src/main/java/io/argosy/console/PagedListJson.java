@@ -142,8 +142,8 @@ final class PagedListJson {
     }
 
     /**
-     * Adds the numbers of critical, lagging, paused and unknown consumer groups, because a page lists only some of the
-     * groups.
+     * Adds the numbers of critical, lagging, paused and unknown consumer groups to the JSON. The browser cannot count
+     * them itself, because it receives only one page of the list.
      */
     static void putStates(ObjectNode node, List<GroupSummary> groups) {
         node.put("wrong", count(groups, ConsumerGroupHealth::isCritical))

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Filters the cluster snapshot to what one user may see. The cluster decides this: lists queried as the user contain
- * only the resources that the user may describe.
+ * Restricts the console's cached cluster snapshot to what one user may see. To learn what that is, it lists topics and
+ * consumer groups with the user's credentials, so the brokers apply the user's permissions.
  */
 final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
 

@@ -143,7 +143,8 @@ public final class WebConsoleServer implements AutoCloseable {
             } else if (FILES.containsKey(file)) {
                 file(exchange, file);
             } else {
-                // Redirect, because the page's relative URLs work only from an address that ends with a slash.
+                // Treat an unknown path as a proxy's prefix for the console. Redirect to it with a trailing slash,
+                // which the page's relative URLs need.
                 Optional<String> asked =
                         Optional.ofNullable(exchange.getRequestURI().getRawQuery());
                 headers.set(
@@ -151,7 +152,7 @@ public final class WebConsoleServer implements AutoCloseable {
                 exchange.sendResponseHeaders(302, -1);
             }
         } catch (RuntimeException e) {
-            // The browser sees a closed connection and retries.
+            // Only log the error. The browser sees a closed connection and retries the request.
             log.error("a request failed path={}", exchange.getRequestURI().getPath(), e);
         }
     }

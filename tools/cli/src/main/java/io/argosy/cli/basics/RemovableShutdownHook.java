@@ -10,7 +10,8 @@ public final class RemovableShutdownHook {
         try {
             Runtime.getRuntime().addShutdownHook(hook);
         } catch (IllegalStateException e) {
-            // The JVM is already shutting down, and the operation has not started.
+            // The JVM is already shutting down. No hook is needed, because the operation that it would clean up has not
+            // started.
         }
     }
 

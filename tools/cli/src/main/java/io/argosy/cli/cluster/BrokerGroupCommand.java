@@ -84,7 +84,8 @@ public final class BrokerGroupCommand extends ParentCommand {
         abstract void run(Group group, AdminClient admin);
 
         /**
-         * Changes the stage and waits until the name servers' routes show it, so that the next command sees the change.
+         * Marks the broker group as draining or as serving again. Then waits until the name servers' routes reflect the
+         * change, so that the user's next command sees it.
          */
         final void change(Group group, boolean leaving, AdminClient admin) {
             var stage =

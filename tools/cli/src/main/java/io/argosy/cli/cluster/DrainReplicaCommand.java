@@ -57,7 +57,7 @@ final class DrainReplicaCommand extends SingleReplicaCommand {
         boolean led = awaitOthers(admin, group).getReplicaId() == id;
         drain(admin, group, true);
         try {
-            // Check again: an operator may have drained another replica at the same time.
+            // Check the other replicas again, because another operator may have drained one of them in the meantime.
             if (awaitOthers(admin, group).getReplicaId() == id) {
                 MembershipOperations.transfer(admin, group, 0);
             }

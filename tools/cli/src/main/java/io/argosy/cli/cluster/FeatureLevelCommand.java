@@ -87,8 +87,8 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
     }
 
     /**
-     * Caps the broker group's feature level, by sending the cap to every reachable replica. One replica with the cap
-     * keeps the level from rising, so the cap must later be removed from all of them.
+     * Keeps the broker group's feature level from rising above {@code level}, by sending that limit to every reachable
+     * replica. The limit is effective as long as any one replica has it, so lifting it must also reach all replicas.
      */
     private static void hold(AdminClient admin, Group group, int level) {
         CommandFailure.usageIf(
@@ -141,9 +141,9 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
     }
 
     /**
-     * The version and supported feature level of one replica.
+     * The software version of one replica, and the highest feature level that it supports.
      *
-     * @param level 0 if the replica does not respond
+     * @param level the supported feature level, or 0 if the replica does not respond
      */
     private record ReplicaFeatureLevel(int id, String version, int level, String problem) {
 

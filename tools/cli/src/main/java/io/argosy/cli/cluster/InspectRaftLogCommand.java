@@ -135,7 +135,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                         .put("prevTerm", head.prevTerm());
                 emit(body, segment + ": first index " + head.firstIndex() + ", term before " + head.prevTerm());
             } else if (item instanceof SegmentDump.RecordHead) {
-                return; // The grouping of entries into disk records is of no interest to the reader.
+                return; // Not printed: how entries are batched on disk does not matter to the user.
             } else if (item instanceof SegmentDump.Truncation cut) {
                 body.put("item", "truncation").put("fromIndex", cut.fromIndex());
                 emit(body, at(item) + "truncated: entries from " + cut.fromIndex() + " onward are discarded");

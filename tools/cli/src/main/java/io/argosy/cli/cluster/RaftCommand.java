@@ -58,10 +58,13 @@ public final class RaftCommand extends ParentCommand {
                         + " replica's client port plus 2")
         private String address = "";
 
-        /** The default timeout, long enough for newly started brokers on a small machine. */
+        /** The default timeout of the bootstrap. It allows for brokers that are still starting on a slow machine. */
         private static final Duration STARTING = Duration.ofMinutes(1);
 
-        /** Must match the error that a replica returns when it cannot reach another replica. */
+        /**
+         * The text by which this command recognizes that a replica could not reach one of its peers, so that the
+         * bootstrap is retried. It must match the broker's error message.
+         */
         private static final String SILENT_REPLICA = " did not say what its store is";
 
         @Override

@@ -47,16 +47,18 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
     }
 
     /**
-     * The status of one broker group.
+     * The Raft status of one broker group.
      *
-     * @param drained the IDs of the drained replicas
+     * @param problem why the broker group has no leader, or an empty string
+     * @param drained the IDs of the replicas that an operator has prepared for shutdown with {@code argosy raft drain}
      */
     private record GroupStatus(DescribeReplicaResponse group, String problem, List<Integer> drained) {}
 
     private static GroupStatus fetchStatus(AdminClient admin, Group group) {
         DescribeReplicaResponse seen = admin.describe(group);
         if (seen.getLeaderId() != 0) {
-            // The leader knows that a replica declines leadership, but not why, so ask those replicas directly.
+            // The leader uses the same flag for a follower with a slow disk and for one that an operator has drained.
+            // Ask the flagged followers directly to tell the two apart.
             List<Replica> unwilling = group.replicas().stream()
                     .filter(replica -> ObservedReplica.progress(seen, replica.replicaId())
                             .filter(peer -> peer.getDiskSlow() && !peer.getSilent())
@@ -100,8 +102,8 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
         }
 
         /**
-         * Returns a value from the member's progress, or the fallback if the queried replica is not the leader. Only
-         * the leader tracks progress.
+         * Extracts a value from this member's replication progress. Returns {@code otherwise} if the status did not
+         * come from the leader, because only the leader tracks progress.
          */
         <V> V fromLeader(Function<PeerProgress, V> value, V otherwise) {
             return isSeenByLeader() ? peer.map(value).orElse(otherwise) : otherwise;

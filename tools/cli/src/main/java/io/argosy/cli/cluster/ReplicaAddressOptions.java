@@ -35,7 +35,10 @@ final class ReplicaAddressOptions {
         return withPortOffset(0);
     }
 
-    /** Returns the peer address with the given offset added to its port. */
+    /**
+     * Returns the {@code --peer} address with {@code ports} added to its port number. Used to derive the default client
+     * and admin addresses.
+     */
     String withPortOffset(int ports) {
         int colon = peer.lastIndexOf(':');
         try {

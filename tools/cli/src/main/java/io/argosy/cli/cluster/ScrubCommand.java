@@ -63,8 +63,10 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
     private Duration wait = Duration.ZERO;
 
     /**
-     * A scrub that was started on one replica. {@code before} is the number of scrubs that the replica had completed by
-     * then.
+     * A scrub (a checksum verification of all stored data) that was started on one replica.
+     *
+     * @param before the replica's count of completed scrubs at the start; this scrub is finished once the count is
+     *     higher
      */
     private record StartedScrub(Replica replica, long before) {}
 
@@ -87,7 +89,10 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    /** Returns the text printed before a replica ID, which includes the broker group if there are several. */
+    /**
+     * Returns the prefix of a replica ID in the output, such as "replica g1/". The broker group's name is included only
+     * if several broker groups are scrubbed.
+     */
     private static String label(Group group, List<Group> groups) {
         return groups.size() == 1 ? "replica " : "replica " + group.name() + "/";
     }
@@ -144,8 +149,8 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
     }
 
     /**
-     * Polls the replicas until each has finished its scan, and its corruption is repaired or {@code --wait} has
-     * expired.
+     * Polls the replicas until all have finished verifying their data. If a replica found corruption, also waits for
+     * the repair, for at most {@code --wait}.
      */
     private Map<Integer, ScrubResponse> await(
             AdminClient admin, String label, Map<Integer, StartedScrub> asked, Map<Integer, String> failures) {

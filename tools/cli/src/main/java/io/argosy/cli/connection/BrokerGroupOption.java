@@ -18,9 +18,9 @@ public final class BrokerGroupOption {
     private List<String> names = new ArrayList<>();
 
     /**
-     * Returns an executor for requests to the selected broker groups.
+     * Returns an object that sends a request to each of the broker groups that this option selects.
      *
-     * @param say receives notes and warnings
+     * @param say receives notes and warnings for the user
      */
     public BrokerGroupFanOut each(Consumer<String> say) {
         return new BrokerGroupFanOut(say, names);

@@ -5,7 +5,9 @@ import io.argosy.benchmarks.ConnectionOptionDefaults;
 import java.util.Map;
 import java.util.Optional;
 
-/** The inputs of a command other than its arguments: environment variables and profiles. */
+/**
+ * The inputs of a command other than its arguments: environment variables, and the user's saved connection profiles.
+ */
 public record CliEnvironment(Map<String, String> environment, Optional<ProfileStore> profiles) {
 
     public CliEnvironment {
@@ -17,7 +19,10 @@ public record CliEnvironment(Map<String, String> environment, Optional<ProfileSt
         return new CliEnvironment(environment, ProfileStore.of(environment, System.getProperty("user.home", "")));
     }
 
-    /** Returns the process's environment variables without profiles, for tests and programs that embed the CLI. */
+    /**
+     * Returns an environment with this process's variables but no saved connection profiles, for tests and programs
+     * that embed the CLI.
+     */
     public static CliEnvironment embedded() {
         return new CliEnvironment(System.getenv(), Optional.empty());
     }

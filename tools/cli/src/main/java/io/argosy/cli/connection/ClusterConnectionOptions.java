@@ -88,7 +88,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     private String namespace = "";
 
-    /** Whether the check that explains a slow connection to the user has been scheduled. */
+    /** Whether {@link #connecting} has already scheduled its probe, which tells the user why connecting is slow. */
     private boolean watched;
 
     /** The options of a command; empty if the command does not contact a cluster. */
@@ -100,7 +100,10 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
                 .findFirst();
     }
 
-    /** The error for an admin command without credentials. A stopped local cluster is the most likely cause. */
+    /**
+     * Builds the error for an admin command that has no credentials. If no cluster is selected either, the error
+     * suggests starting a local cluster, because a stopped one is the most likely cause.
+     */
     private CommandFailure missingCredentials() {
         String required = "requires the cluster secret or a user. For the cluster secret, pass --secret-file or set"
                 + " ARGOSY_SECRET_FILE; use the file named by the servers' 'secretFile' setting. For a user,"
@@ -119,8 +122,8 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     }
 
     /**
-     * Returns the option defaults. They are resolved once, so that a running command keeps its cluster if another
-     * profile is selected.
+     * Returns the values of omitted connection options, from environment variables and the profile. They are resolved
+     * only once, so that a running command does not switch clusters when the user selects another profile.
      */
     public ConnectionDefaults defaults() {
         if (defaults == null) {
@@ -142,7 +145,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
                 .orElse(ENDPOINTS_DEFAULT);
     }
 
-    /** Returns the cluster secret file. Empty if none is configured, or if the command runs for a console user. */
+    /** Returns the file that contains the cluster secret, or empty if none is configured. */
     public Optional<Path> secretFile() {
 
         return Optional.ofNullable(secretFile)
@@ -161,7 +164,10 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
                 .or(() -> defaults().of("user-secret-file").map(Path::of));
     }
 
-    /** Returns the user credential for sending and receiving, and for admin requests if there is no cluster secret. */
+    /**
+     * Returns the user's name and secret, if a user is configured. They authenticate sends and receives, and also admin
+     * requests unless the cluster secret is given.
+     */
     private Optional<UserCredential> credential() {
         return user().map(name -> new UserCredential(name, secretOf(name)));
     }
@@ -172,8 +178,8 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     }
 
     /**
-     * Explains that an empty list may be due to permissions, because a user sees only the resources that it may
-     * describe.
+     * If a listing is empty and the command runs as a user, prints a note that missing permissions may be the reason. A
+     * user sees only the resources that it may describe.
      */
     public void noteIfEmptyForUser(List<?> items) {
         if (items.isEmpty() && secretFile().isEmpty() && isOperator()) {

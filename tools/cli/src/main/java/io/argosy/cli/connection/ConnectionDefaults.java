@@ -16,8 +16,9 @@ import picocli.CommandLine.Model.OptionSpec;
 public final class ConnectionDefaults implements ConnectionOptionDefaults {
 
     /**
-     * Maps a profile option to the explicitly given options that make the CLI ignore it. For example, an explicit user
-     * disables the profile's secret files, which would take precedence or belong to another user.
+     * Maps an option in a profile to the options that override it when the user gives them explicitly. For example,
+     * {@code --user} overrides the profile's {@code secret-file} and {@code user-secret-file}. Otherwise the command
+     * would log in with the cluster secret or with another user's secret.
      */
     private static final Map<String, List<String>> SUPPRESSED_BY = Map.of(
             "secret-file", List.of("user", "tls-certificate"),
@@ -36,7 +37,7 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
         this.profile = profile;
     }
 
-    /** Resolves the defaults for a parsed command. */
+    /** Determines which profile and environment variables supply the omitted connection options of a parsed command. */
     static ConnectionDefaults of(CommandSpec command, CliEnvironment around) {
         ConnectionOptionDefaults environment = ConnectionOptionDefaults.in(around.environment());
         Optional<String> named = ConnectionOptionDefaults.given(command, "profile");

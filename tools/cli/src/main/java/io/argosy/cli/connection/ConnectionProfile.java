@@ -121,8 +121,8 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
     }
 
     /**
-     * Returns whether the profile belongs to a local cluster that has no running process. The processes are checked
-     * each time, because a killed cluster cannot update its profile.
+     * Returns whether this profile points to a locally started cluster that is no longer running. Looks for the
+     * cluster's processes on every call, because a killed cluster cannot update its profile.
      */
     public boolean hasEnded() {
         return runsIn.filter(folder -> !hasProcess(folder)).isPresent();
@@ -142,8 +142,8 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
     }
 
     /**
-     * Returns whether the PID belongs to a running server. Checks the command line, because the PID may have been
-     * reused.
+     * Returns whether the PID file names a running Argosy server. Checks the process's command line, because the PID
+     * may have been reused.
      */
     private static boolean isServer(Path pidFile, Path folder) throws IOException {
         try {

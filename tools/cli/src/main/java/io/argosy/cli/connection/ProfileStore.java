@@ -17,10 +17,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Stores a user's connection profiles in one directory, as one NAME.yaml file each. Two more files select the default
- * profile. The file {@code chosen} names the profile that the user selected; commands never fall back from it to the
- * default address. The file {@code started} names the profile of a locally started cluster, and applies only while that
- * cluster runs and the user has selected no profile.
+ * Stores a user's connection profiles in one directory, as one NAME.yaml file each. Two more files determine the
+ * default profile. The file {@code chosen} names the profile that the user selected, and always takes precedence. The
+ * file {@code started} names the profile of a locally started cluster, and applies only while that cluster runs.
  *
  * <p>All methods throw {@link CommandFailure} if a file cannot be read or written.
  */
@@ -99,8 +98,8 @@ public final class ProfileStore {
     }
 
     /**
-     * Reads a profile for connecting. Fails if its local cluster has stopped, because another cluster may now use the
-     * same address.
+     * Reads a profile in order to connect with it. Fails if the profile belongs to a locally started cluster that has
+     * stopped, because another cluster may now listen at the same address.
      */
     ConnectionProfile readForUse(String name) {
         ConnectionProfile profile = read(name);
@@ -117,7 +116,10 @@ public final class ProfileStore {
         return nameIn(CHOSEN).or(() -> nameIn(STARTED).filter(this::runs));
     }
 
-    /** The profile of the local cluster that commands used by default, if that cluster has stopped. */
+    /**
+     * Returns the profile that would be the default if its locally started cluster were still running, or empty if
+     * there is none.
+     */
     Optional<ConnectionProfile> stopped() {
         return nameIn(STARTED).flatMap(this::local).filter(ConnectionProfile::hasEnded);
     }
@@ -170,12 +172,11 @@ public final class ProfileStore {
     }
 
     /**
-     * Saves the profile of a newly started local cluster, and makes it the default unless that would redirect commands
-     * away from another cluster.
+     * Saves the profile of a newly started local cluster. Also makes it the default profile, unless commands currently
+     * reach another cluster by default.
      *
-     * @param wanted the profile; its name gets a numeric suffix if a saved profile or another running cluster has that
-     *     name
-     * @param defaultIsTaken whether a cluster is listening at the default address
+     * @param wanted the profile; its name gets a numeric suffix if that name is already in use
+     * @param defaultIsTaken whether a cluster is listening at the address that commands use without a profile
      * @return the name under which the profile was saved
      */
     public String saveStarted(ConnectionProfile wanted, BooleanSupplier defaultIsTaken) {

@@ -38,8 +38,8 @@ public record ResolvedSubcommand(CommandLine command, List<String> name, List<St
     }
 
     /**
-     * Returns the command line with additional options. The options precede the arguments, which may contain
-     * {@code --}.
+     * Returns the full command line with the given options added. They are inserted directly after the command's name,
+     * because nothing after a {@code --} in the arguments would be parsed as an option.
      */
     public String[] with(List<String> options) {
         return Stream.of(name, options, arguments).flatMap(List::stream).toArray(String[]::new);

@@ -32,7 +32,7 @@ public abstract class RootCommandOptions implements ConnectionOptionDefaults.Sou
         this.surroundings = surroundings;
     }
 
-    /** Returns the environment variables and profiles of the command line that contains the command. */
+    /** Returns the environment variables and connection profiles that are available to the given subcommand. */
     public static CliEnvironment environmentOf(CommandSpec command) {
         return of(command).map(main -> main.surroundings).orElseGet(CliEnvironment::embedded);
     }
@@ -43,8 +43,8 @@ public abstract class RootCommandOptions implements ConnectionOptionDefaults.Sou
     }
 
     /**
-     * Returns the root options of the command line that contains the command. Empty if the root is not {@code argosy},
-     * as in some tests.
+     * Returns the options that were given before the subcommand, directly after {@code argosy}. Returns empty if the
+     * subcommand runs on its own, as in some tests.
      */
     public static Optional<RootCommandOptions> of(CommandSpec command) {
         return command.root().userObject() instanceof RootCommandOptions main ? Optional.of(main) : Optional.empty();

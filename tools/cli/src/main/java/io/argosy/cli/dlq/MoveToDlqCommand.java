@@ -44,7 +44,10 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
         CommandFailure.usageIf(queue < 0 || offset < 0, "QUEUE and OFFSET must be 0 or more");
     }
 
-    /** Requires exactly one broker group, because queue numbers are unique only within a broker group. */
+    /**
+     * Selects the broker group that hosts the topic. Fails if there are several, because a queue number identifies a
+     * queue only within one broker group.
+     */
     @Override
     protected Group selectGroup(AdminClient admin, BrokerGroupFanOut each) {
         List<Group> places = each.groupsWith(admin, topic);

@@ -11,7 +11,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code argosy group drop-filter}: removes the filter of offline consumers, so that messages stop waiting for them.
+ * {@code argosy group drop-filter}: makes a consumer group forget a message filter that only offline consumers used.
+ * The broker then stops keeping the matching messages for those consumers.
  */
 @Command(
         name = "drop-filter",

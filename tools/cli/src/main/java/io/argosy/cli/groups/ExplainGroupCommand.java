@@ -55,7 +55,9 @@ import picocli.CommandLine.Parameters;
         footer = "argosy group explain billing")
 final class ExplainGroupCommand extends ClusterClientCommand implements Callable<Integer> {
 
-    /** The default time between the two samples. */
+    /**
+     * The default time between the two samples of a consumer group's lag, from which its consumption rate is computed.
+     */
     static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(3);
 
     @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")
@@ -105,14 +107,15 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
         try {
             return query.run(admin, new BrokerGroupFanOut(warning -> {}));
         } catch (CommandFailure e) {
-            // A query is rejected if the consumer group does not exist or is hidden from this user.
+            // Report a rejection as "not found": it means that the consumer group does not exist or is hidden from this
+            // user.
             throw e.isRejected() ? CommandFailure.missing(e.getMessage()) : e;
         }
     }
 
     /**
-     * Returns the health issues about unread messages that the leader reports. Empty if the user may not describe the
-     * cluster.
+     * Returns the health issues that a broker group's leader reports about the retention of unread messages. Returns
+     * none if the user lacks permission to describe the cluster.
      */
     private static List<HealthIssue> leaderIssues(AdminClient admin, Group where) {
         return UnreadRetentionIssues.of(
@@ -129,7 +132,10 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
         return new LagSample(System.nanoTime(), AggregatedGroupStats.of(rows));
     }
 
-    /** Returns the predicted time until the lag reaches the limit. See {@link GroupMeasurements#lateInSeconds}. */
+    /**
+     * Predicts how long it will take until the consumer group's oldest unread message is older than {@code limit}. See
+     * {@link GroupMeasurements#lateInSeconds}.
+     */
     static Optional<Duration> lateIn(GroupMeasurements facts, Duration limit) {
         return facts.lateInSeconds(limit.toMillis() / 1e3).stream()
                 .mapToObj(seconds -> Duration.ofSeconds((long) Math.ceil(seconds)))

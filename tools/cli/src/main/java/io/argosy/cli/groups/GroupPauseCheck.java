@@ -22,14 +22,18 @@ import java.util.Optional;
  */
 public final class GroupPauseCheck {
 
-    /** The timeout of the check. It is short, because the check is not the command's main task. */
+    /**
+     * The timeout for asking the brokers whether a consumer group is paused. It is short, because the answer is only a
+     * hint for the user.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private GroupPauseCheck() {}
 
     /**
-     * Returns a message that says until when the consumer group is paused, using the longest pause of all broker
-     * groups. Empty if it is not paused or the check fails, for example without admin credentials.
+     * Returns a notice for the user that says until when the consumer group is paused. If broker groups report
+     * different times, the latest is used. Returns empty if the consumer group is not paused or the brokers cannot be
+     * asked, for example without admin credentials.
      */
     public static Optional<String> sentence(ClusterConnectionOptions common, String name) {
         if (!common.isOperator()) {
@@ -54,7 +58,8 @@ public final class GroupPauseCheck {
                             LocalDate.now(ZoneId.systemDefault()),
                             ZoneId.systemDefault()));
         } catch (CommandFailure | ArgosyException e) {
-            // Ignore the failed check, because consuming works without the admin ports and the cluster secret.
+            // Omit the notice. Consuming must keep working for users who lack access to the admin port or the cluster
+            // secret.
             return Optional.empty();
         }
     }

@@ -136,7 +136,10 @@ final class GroupSettingsCommands {
             return request;
         }
 
-        /** Returns 0 for the default. The broker checks the range. */
+        /**
+         * Parses {@code --ack-timeout} into milliseconds, with 0 for the value "default". Only the broker validates the
+         * range.
+         */
         private static long ackTimeoutMillis(String text) {
             Optional<Duration> timeout = text.equals("default") ? Optional.of(Duration.ZERO) : Durations.parse(text);
             CommandFailure.usageIf(
@@ -231,8 +234,9 @@ final class GroupSettingsCommands {
     }
 
     /**
-     * Returns a note that lists the consumer group settings that do not apply to consumers using RocketMQ's remoting
-     * protocol. Delivery attempts and retry delays apply to them only if an operator set those explicitly.
+     * Returns a note that lists the consumer group settings that have no effect on consumers of RocketMQ's remoting
+     * (older TCP) protocol. The note includes the delivery attempts and retry delays unless an operator has set them
+     * explicitly.
      */
     static String remotingNote(GroupSettingsInfo settings) {
         return "these settings do not apply to remoting consumers: "

@@ -99,7 +99,10 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
             description = "List the deleted consumer groups that can be restored, most recently deleted first")
     private boolean deleted;
 
-    /** The rows of the previous sample, from which rates are computed. */
+    /**
+     * Each consumer group's statistics from the previous query. Consumption and arrival rates are computed from the
+     * difference to them.
+     */
     private Map<GroupKey, GroupStatsSample> before = Map.of();
 
     @Override
@@ -134,7 +137,8 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
             List<GroupStatsSample> rows = rows(admin, brokerGroup.each(common::note));
             return () -> print(rows);
         }
-        // Append warnings to the table, because the next redraw would overwrite separate output.
+        // Show warnings below the table as part of the screen. If they were printed separately, the next redraw would
+        // erase them.
         List<String> lines = new ArrayList<>();
         lines.add(0, TerminalTable.of(ListGroups.FIELDS, withoutInternal(rows(admin, brokerGroup.each(lines::add)))));
         return () -> screen.get().show(String.join(System.lineSeparator(), lines));
@@ -176,7 +180,10 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
                 .list("ConsumerGroup", common.output().isTable() ? withoutInternal(rows) : rows, ListGroups.FIELDS);
     }
 
-    /** Removes the internal consumer groups that store redrive offsets, because their lag would mislead the reader. */
+    /**
+     * Removes the internal consumer groups that track the progress of dead-letter redrives, because their lag would
+     * mislead the user.
+     */
     private static List<GroupStatsSample> withoutInternal(List<GroupStatsSample> rows) {
         return rows.stream()
                 .filter(row -> !row.name().startsWith(ResourceNames.REDRIVE_PREFIX))

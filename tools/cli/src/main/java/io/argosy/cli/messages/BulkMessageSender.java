@@ -39,7 +39,7 @@ final class BulkMessageSender {
     /** The number of failed messages after which sending stops. */
     private static final int FAILURES_MAX = 1000;
 
-    /** The maximum number of ranges of failed lines in the text report. */
+    /** The maximum number of line ranges, such as 3-7, that the text report lists as failed. */
     private static final int RANGES_SHOWN = 20;
 
     /** How long {@link #stop} waits for the responses to in-flight sends. */
@@ -56,7 +56,10 @@ final class BulkMessageSender {
     private final LongAdder acknowledged = new LongAdder();
     private final LongAdder failed = new LongAdder();
     private final AtomicReference<@Nullable FailedSend> firstFailure = new AtomicReference<>();
-    /** The numbers of the failed lines. Bounded by {@link #FAILURES_MAX} plus the sends in flight at that point. */
+    /**
+     * The input line numbers of the messages that failed. The set stays small, because sending stops after
+     * {@link #FAILURES_MAX} failures.
+     */
     private final NavigableSet<Long> failedLines = new ConcurrentSkipListSet<>();
 
     private final boolean numbered;
@@ -223,7 +226,10 @@ final class BulkMessageSender {
         return ranges;
     }
 
-    /** Returns whether {@link #stop} was called, which then reports the progress. */
+    /**
+     * Returns whether {@link #stop} was called. In that case the caller of {@code stop} reports the progress, so the
+     * sending thread must not.
+     */
     boolean isStopped() {
         return stopped;
     }

@@ -52,7 +52,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class ConsumeCommand extends ClusterClientCommand implements Callable<Integer> {
 
-    /** If a pause check takes longer than this, the command stops checking whether the consumer group is paused. */
+    /** If asking whether the consumer group is paused takes longer than this, the command does not ask again. */
     private static final long PAUSE_ANSWER_NANOS = Duration.ofSeconds(3).toNanos();
 
     /**
@@ -64,10 +64,15 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     private static final int RECEIVE_MAX_QUIET = 256;
     /** The maximum long-poll time of one request. */
     private static final Duration AWAIT_MAX = Duration.ofSeconds(10);
-    /** The long-poll time with {@code --until-end}. */
+    /**
+     * The long-poll time with {@code --until-end}. It is short, because the command exits once no more messages arrive.
+     */
     private static final Duration AWAIT_AT_END = Duration.ofMillis(500);
 
-    /** The long-poll time at one broker group if other broker groups may have messages. */
+    /**
+     * The long-poll time if the topic spans several broker groups. It is short, because one request waits at only one
+     * broker group while the others may have messages.
+     */
     private static final Duration AWAIT_OF_SEVERAL = Duration.ofSeconds(1);
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
@@ -135,10 +140,13 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     private long consumed;
     private long lastMessageNanos;
-    /** False after a pause check was too slow. Consuming then continues without pause checks. */
+    /**
+     * Whether the command still asks the brokers if the consumer group is paused. Turned off once such a request is too
+     * slow.
+     */
     private boolean checksPause = true;
 
-    /** The pause notice from the latest check, or empty if the consumer group was not paused. */
+    /** The latest notice that the consumer group is paused, or empty if it was not paused when last asked. */
     private Optional<String> pause = Optional.empty();
 
     @Override
@@ -153,7 +161,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         TopicBrowser.StartPosition start = TopicBrowser.start(from == null ? "beginning" : from);
         try (RetryingClusterClient client = common.access().client(requestTimeout());
                 ProgressLine progress = new ProgressLine("messages", quiet ? common.progress() : Optional.empty())) {
-            // A sink returns false if it could not write the message.
+            // The sink prints a message, and returns false if the output could not be written.
             Predicate<ReceivedMessage> sink = quiet
                     ? message -> true
                     : new MessagePrinter(common, raw, TopicBrowser.brokerGroups(client, topic) > 1)::print;
@@ -202,7 +210,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                         .build();
                 MessageLeaseRenewer taken = new MessageLeaseRenewer(consumer);
                 GracefulCommandShutdown stop = new GracefulCommandShutdown()) {
-            // Start with small batches, so that few messages must be returned if "| head" closes the pipe.
+            // Start with small batches, so that few unprinted messages must be handed back to the broker if "| head"
+            // closes the pipe.
             int batch = 1;
             int emptyInARow = 0;
             while (consumed < count && !stop.isRequested()) {
@@ -210,7 +219,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                 batch = Math.min(batch * 2, quiet ? RECEIVE_MAX_QUIET : RECEIVE_MAX);
                 List<ReceivedMessage> messages = receive(client, consumer, wanted, await, stop);
                 if (messages.isEmpty()) {
-                    // An empty response covers only one broker group; the others may still have messages.
+                    // Each receive asks only one broker group, so the topic is empty only after one empty response per
+                    // broker group.
                     boolean nothing = ++emptyInARow >= brokerGroups;
                     boolean ends = nothing && (untilEnd || isIdle());
                     if (emptyInARow == brokerGroups || ends) {
@@ -291,7 +301,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                 for (ReceivedMessage message : messages.get()) {
                     if (consumed < count && !sink.test(message)) {
                         if (common.isPiped()) {
-                            // The pipe's reader has exited. That is no error, because no message was acknowledged.
+                            // The process reading the pipe has exited. This is not an error: without a consumer group,
+                            // no message is lost.
                             return;
                         }
                         throw outputLost(TextFormatting.format(" after %,d messages", consumed));
@@ -303,8 +314,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     }
 
     /**
-     * Returns whether all queues are fully read. Fails if messages remain but do not arrive in time, so that a slow
-     * cluster does not look like an empty topic.
+     * Returns whether all queues of the topic have been read to their end. Throws if unread messages exist but none
+     * arrives within the timeout, so that a slow cluster is not mistaken for an empty topic.
      */
     private boolean isOver(TopicBrowser reading) {
         if (reading.isAtEnd()) {
@@ -322,15 +333,16 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     // --- stop conditions
 
     /**
-     * Returns the idle timeout. Falls back to {@code --timeout}, which older scripts pass instead of {@code --idle}.
+     * Returns how long the command waits for a new message before it exits. This is {@code --idle}, or else
+     * {@code --timeout}, which older scripts pass for this purpose.
      */
     private Optional<Duration> idle() {
         return idle != null || untilEnd ? Optional.ofNullable(idle) : common.givenTimeout();
     }
 
     /**
-     * Returns the request timeout. Ignores {@code --timeout} if it serves as the idle timeout, which may be too short
-     * for a request.
+     * Returns the timeout of a single request. Without {@code --idle} and {@code --until-end}, {@code --timeout} means
+     * how long to wait for new messages. It may then be too short for a request, so the default is used.
      */
     private Duration requestTimeout() {
         boolean timeoutIsIdle = idle == null && !untilEnd;

@@ -59,9 +59,10 @@ final class CsvColumnMapping implements LineToMessageParser {
     }
 
     /**
-     * Parses the option, such as {@code key=id,body=item}, into the column header of each message field.
+     * Parses the value of {@code --columns}, such as {@code key=id,body=item}, into a map from message field to column
+     * header.
      *
-     * @throws CommandFailure if the option is invalid
+     * @throws CommandFailure if the value is invalid
      */
     static Map<MessageField, String> wanted(String option) {
         Map<MessageField, String> wanted = new EnumMap<>(MessageField.class);
@@ -69,7 +70,7 @@ final class CsvColumnMapping implements LineToMessageParser {
                 + "': use FIELD=HEADER pairs, such as key=id,body=item. The field 'body' is required. The"
                 + " fields 'key', 'tag' and 'group' (the message group) are optional. Each field may appear"
                 + " at most once";
-        // A header may contain commas.
+        // Split only at commas that precede "field=", because a column header may itself contain commas.
         for (String pair : option.split(",(?= *\\w+ *=)", -1)) {
             String[] sides = pair.split("=", 2);
             Optional<MessageField> part = Stream.of(MessageField.values())
@@ -93,7 +94,8 @@ final class CsvColumnMapping implements LineToMessageParser {
     }
 
     /**
-     * Reads up to the first row that contains all wanted headers, and detects the separator from that row.
+     * Finds the header row: the first row of the input that contains all the wanted column headers. Also detects the
+     * cell separator from that row.
      *
      * @throws CommandFailure if there is no such row
      */
@@ -164,7 +166,8 @@ final class CsvColumnMapping implements LineToMessageParser {
                     + ", but line " + titleLine + " has " + count + (count == 1 ? " header" : " headers")
                     + (cells.size() > count ? "; a cell that contains the separator must be quoted" : ""));
         }
-        // Concatenated files repeat the header row. With a single column, the same text may be real data.
+        // Reject a repeated header row, which results from concatenating CSV files. Skip this test for a file with one
+        // column, where a value may well equal the header.
         if (count > 1
                 && titles(cells.subList(0, 1)).equals(titles.subList(0, 1))
                 && titles(cells.subList(0, count)).equals(titles)) {

@@ -20,7 +20,10 @@ final class CsvRowParser {
     /** The supported cell separators: comma, semicolon and tab. */
     static final String SEPARATORS = ",;\t";
 
-    /** The value of {@code rest} if no cell takes the rest of the line. */
+    /**
+     * The constructor's {@code rest} argument that makes every cell end at a separator, so that no cell extends over
+     * the remainder of the line.
+     */
     static final int NO_REST = -1;
 
     /** The maximum number of cells in a row, which is the column limit of spreadsheets. */
@@ -139,7 +142,7 @@ final class CsvRowParser {
         return open;
     }
 
-    /** Returns the complete cells, excluding an unclosed or malformed cell. */
+    /** Returns the cells that have been parsed completely so far. An unclosed or malformed cell is left out. */
     List<byte[]> ended() {
         return done;
     }

@@ -26,7 +26,8 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
     /**
      * Creates a reader.
      *
-     * @param rest the index of the cell that takes the rest of the line, as in {@link CsvRowParser}
+     * @param rest the index of the cell that extends to the end of the line, including any separators, or
+     *     {@link CsvRowParser#NO_REST}
      */
     CsvRowReader(InputLineReader lines, char separator, int rest) {
         this.lines = lines;
@@ -35,8 +36,8 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
     }
 
     /**
-     * Rejects a file that starts with a {@code sep=} directive, because the user probably believes that the header is
-     * line 1.
+     * Rejects a file whose first line is a spreadsheet's {@code sep=} directive. Spreadsheets hide that line, so the
+     * user would probably skip too few lines and send the header row as a message.
      *
      * @throws CommandFailure if the line is such a directive
      */

@@ -12,7 +12,10 @@ import java.util.function.Supplier;
  */
 final class GracefulCommandShutdown implements AutoCloseable {
 
-    /** The maximum delay of the exit, so that an unresponsive cluster cannot keep the process alive. */
+    /**
+     * How long the JVM's exit waits for the command to finish, at most. The limit keeps an unresponsive cluster from
+     * blocking Ctrl-C.
+     */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
     private final Thread worker = Thread.currentThread();

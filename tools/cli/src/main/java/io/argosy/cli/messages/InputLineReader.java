@@ -53,8 +53,8 @@ final class InputLineReader implements AutoCloseable {
     /** The line that was peeked at and not yet consumed. */
     private Optional<Line> peeked = Optional.empty();
     /**
-     * Whether the last line ended with CR. A following LF is skipped on the next read, because waiting for it would
-     * delay the line.
+     * Whether the last line ended with CR, so that a directly following LF must be skipped. The LF is skipped on the
+     * next read, because waiting to see if one arrives would delay the finished line.
      */
     private boolean skipLineFeed;
 

@@ -30,13 +30,19 @@ interface LineToMessageParser {
      */
     Message.Builder read(String topic, byte[] line);
 
-    /** Skips the given number of lines, and returns the remaining input for {@link #read}. */
+    /**
+     * Skips the given number of input lines, and returns a source of the remaining lines, each of which is then passed
+     * to {@link #read}.
+     */
     default BulkMessageSender.BodySource begin(InputLineReader lines, long skipLines) throws IOException {
         lines.skip(skipLines);
         return lines::next;
     }
 
-    /** Returns whether the line's last field absorbed text that looks like additional CSV columns. */
+    /**
+     * Returns whether the line seems to have more CSV columns than the format has fields. The surplus columns then end
+     * up in the last field, so the user is warned.
+     */
     default boolean hasExtraCells(byte[] line) {
         return false;
     }
@@ -67,10 +73,11 @@ interface LineToMessageParser {
     }
 
     /**
-     * A format given as a template, such as {@code %k %v}. Each field ends at the literal text that follows it.
+     * A line format given as a template, such as {@code %k %v} for a key, a space and the body. Each field ends at the
+     * literal text that follows it in the template.
      *
-     * @param separator present if all fields are delimited by the same one of {@link CsvRowParser#SEPARATORS}; lines are then
-     *     parsed as CSV
+     * @param separator the comma, semicolon or tab, if that one character separates all fields; lines are then parsed
+     *     as CSV
      */
     record TemplateFormat(List<Field> fields, Optional<Character> separator) implements LineToMessageParser {
 
@@ -96,7 +103,8 @@ interface LineToMessageParser {
             List<Field> fields = new ArrayList<>();
             ByteArrayOutputStream between = new ByteArrayOutputStream();
             MessageField part = null;
-            // Accept a trailing \n, as in other tools' formats. Here each line is always one message.
+            // Ignore a trailing \n in the template. Other tools' templates need it, but here each line is always one
+            // message.
             String format = text.endsWith("\\n") ? text.substring(0, text.length() - 2) : text;
             int at = 0;
             while (at < format.length()) {
@@ -167,8 +175,8 @@ interface LineToMessageParser {
         }
 
         /**
-         * Rejects a file that uses another separator. A semicolon-separated row would otherwise be split silently at a
-         * decimal comma.
+         * Rejects a CSV file whose header row uses a different separator than the template. Otherwise a comma template
+         * would silently split a semicolon-separated row at a decimal comma.
          */
         private void checkSeparator(Line titles, Line row) {
             char own = separator.orElseThrow();
@@ -219,8 +227,8 @@ interface LineToMessageParser {
         }
 
         /**
-         * Returns whether the last field contains further CSV cells. A JSON value does not count, because it contains
-         * its own commas.
+         * Returns whether the row has more CSV cells than the template has fields. Returns false if the last field is a
+         * JSON object or array, whose commas are not separators.
          */
         @Override
         public boolean hasExtraCells(byte[] row) {
@@ -228,7 +236,7 @@ interface LineToMessageParser {
                 return false;
             }
             CsvRowParser all = new CsvRowParser(separator.get(), CsvRowParser.NO_REST).add(row);
-            // One of the extra cells may contain a line break.
+            // The row is still open if a surplus cell is quoted and continues on the next line. That cell counts too.
             boolean hasMore = all.isOpen()
                     ? all.ended().size() >= fields.size()
                     : all.problem().isEmpty() && all.ended().size() > fields.size();
@@ -271,10 +279,13 @@ interface LineToMessageParser {
         private static final ObjectMapper JSON =
                 new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
-        /** The maximum length of one body byte after JSON escaping. */
+        /** The maximum number of bytes that one byte of a message body can take up after JSON escaping. */
         private static final int ESCAPED_BYTES_MAX = 6;
 
-        /** The space allowed for all fields other than the body. */
+        /**
+         * The bytes of a JSON line that are allowed for everything except the message body, such as keys and
+         * properties.
+         */
         private static final int OTHER_BYTES_MAX = 1 << 20;
 
         @Override
@@ -334,7 +345,8 @@ interface LineToMessageParser {
             }
             message.keys(keys.toArray(String[]::new));
             for (Map.Entry<String, JsonNode> property : read.path("properties").properties()) {
-                // A resent dead-letter message is a new message, and brokers reject origin properties set by a client.
+                // Drop the properties that record where a dead-letter message came from. Only brokers may set them, and
+                // the resent message counts as new.
                 if (!DeadLetterProperties.ORIGIN.contains(property.getKey())) {
                     value(property.getValue(), "property " + property.getKey())
                             .ifPresent(value -> message.property(property.getKey(), value));

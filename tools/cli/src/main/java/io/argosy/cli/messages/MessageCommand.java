@@ -51,8 +51,8 @@ public final class MessageCommand extends ParentCommand {
     static final class Get extends ClusterClientCommand implements Runnable {
 
         /**
-         * The order of preference among copies of a message: the copy in its queue, then the pending copy, then a
-         * dead-letter copy.
+         * Ranks the stored copies of one message to choose which to show. The copy in a regular queue is best, then a
+         * copy that awaits its delivery time or commit, and last a dead-letter copy.
          */
         private static final Comparator<DisplayMessage> BEST = Comparator.comparing(DisplayMessage::isDeadLetter)
                 .thenComparing(message -> !message.isInQueue())
@@ -138,7 +138,8 @@ public final class MessageCommand extends ParentCommand {
                 throw CommandFailure.usage("--key is empty; specify a key, or run 'argosy message list "
                         + (topic == null ? "TOPIC" : ShellQuoting.quoteLast(topic)) + "' to list all messages");
             }
-            // An empty name probably comes from an unset script variable, and must not mean all topics.
+            // Reject an empty topic name instead of searching all topics, because it probably comes from an unset
+            // script variable.
             CommandFailure.rejectIf("".equals(topic), "the topic name is empty; omit it to search all topics");
             var request = FindMessagesRequest.newBuilder().setTopic(topic == null ? "" : topic);
             return page.print(common, request.setKey(key));
@@ -200,7 +201,7 @@ public final class MessageCommand extends ParentCommand {
         Integer print(ClusterConnectionOptions common, FindMessagesRequest.Builder request) {
             CommandFailure.usageIf(limit < 1, "--limit must be 1 or more");
             var query = new FindMessages(request.setNewestFirst(!oldestFirst).build(), from, to, limit);
-            query.request(); // Reports an invalid time range before missing credentials.
+            query.request(); // Validates the time range now, before credentials are checked.
 
             BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
             FindMessages.Result search = common.run(query, each);
@@ -221,7 +222,7 @@ public final class MessageCommand extends ParentCommand {
                 }
                 return each.exitCode();
             }
-            // The broker does not report the bytes read to ordinary users.
+            // The count of bytes searched is 0 for ordinary users, from whom the broker withholds it.
             String read = result.readBytes() == 0
                     ? ""
                     : TextFormatting.format(" after %,d MiB of the log", result.readBytes() >> 20);

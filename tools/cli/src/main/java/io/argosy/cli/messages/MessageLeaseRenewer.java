@@ -12,8 +12,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Holds received messages until they are printed, and keeps extending their invisible duration, because a pager may
- * block the output for minutes. Each message is finally acknowledged or returned to the consumer group.
+ * Keeps received messages hidden from other consumers until they are printed, by periodically extending their leases.
+ * This is needed because a pager such as {@code less} may block the output for minutes. In the end, each message is
+ * either acknowledged or returned to the consumer group.
  */
 final class MessageLeaseRenewer implements AutoCloseable {
 
@@ -47,8 +48,8 @@ final class MessageLeaseRenewer implements AutoCloseable {
     }
 
     /**
-     * Changes the messages' invisible duration. If that fails, a message is redelivered when its current duration
-     * expires.
+     * Hides the messages from other consumers for the given time from now. If that fails for a message, it is
+     * redelivered when its current lease expires.
      */
     private void hide(List<ReceivedMessage> messages, Duration time) {
         for (ReceivedMessage message : messages) {

@@ -18,8 +18,8 @@ final class MessagePrinter {
      * Creates a printer.
      *
      * @param raw whether control characters and line breaks are printed unescaped on a terminal
-     * @param inSeveral whether the topic spans several broker groups, so that queue numbers need the broker group's
-     *     name
+     * @param inSeveral whether the topic spans several broker groups; if so, each queue number is prefixed with its
+     *     broker group's name
      */
     MessagePrinter(OutputOptions options, boolean raw, boolean inSeveral) {
         this.namesBrokerGroups = inSeveral;
@@ -40,7 +40,8 @@ final class MessagePrinter {
         if (firstBrokerGroup.isEmpty()) {
             firstBrokerGroup = message.brokerGroup();
         }
-        // The topic may be extended to another broker group while it is being read.
+        // Start printing broker group names once a second one appears, because the topic may be extended while it is
+        // being read.
         namesBrokerGroups |= !firstBrokerGroup.equals(message.brokerGroup());
         return (namesBrokerGroups ? message.brokerGroup() + ":" : "") + message.queueId() + "/"
                 + message.offset().orElse(-1L) + "  " + body + System.lineSeparator();

@@ -160,7 +160,10 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
 
     private long startNanos;
 
-    /** The number of lines whose last field absorbed extra CSV columns. */
+    /**
+     * The number of input lines that had more CSV columns than {@code --format} has fields. Used for a warning at the
+     * end.
+     */
     private long widerLines;
 
     /** The mutually exclusive options that set the delivery time of delayed messages. */
@@ -311,7 +314,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 progress) {
             isNew = SendMessage.isNewTopic(client, topic, common.timeout());
             try (Producer producer = producer(client)) {
-                // The sending thread may block on input forever, so the shutdown hook reports the progress.
+                // On Ctrl-C, report the progress from a shutdown hook, because the sending thread may be blocked
+                // reading its input.
                 RemovableShutdownHook hook =
                         new RemovableShutdownHook(() -> common.note("argosy: " + sends.stop(producer)));
                 try {

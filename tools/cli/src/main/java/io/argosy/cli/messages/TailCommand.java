@@ -59,7 +59,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     @Mixin
     private final MessageFilterOptions filter = new MessageFilterOptions();
 
-    /** The pagination token at which reading continues, by broker group. */
+    /** Maps each broker group's name to the pagination token from which its next new messages are read. */
     private final Map<String, String> next = new HashMap<>();
 
     @Override

@@ -9,23 +9,27 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Writes the {@link AlertThreshold} thresholds of the health checks into the Prometheus alert rules, so that both use the same
- * values.
+ * Copies the {@link AlertThreshold} values into the Prometheus alert rules, so that the alerts and Argosy's own health
+ * checks use the same thresholds.
  */
 final class AlertThresholdWriter {
 
     /** Matches an alert's name and expression. */
     private static final Pattern ALERT = Pattern.compile("(?s)- alert: (\\w+)\\R.*?(?=\\R +(?:for|labels):)");
 
-    /** Matches the threshold in a comparison. A comparison with 0 is an existence check and is not matched. */
+    /**
+     * Matches a comparison operator and the threshold after it in an alert's expression. Comparisons with 0 are not
+     * matched, because they only test whether something occurred.
+     */
     private static final Pattern COMPARED = Pattern.compile("([<>]=? (?:on .*\\()?)(?!0(?![\\d.]))[\\d.]+");
 
     private AlertThresholdWriter() {}
 
     /**
-     * Returns the rules with each threshold replaced by the value of its limit.
+     * Returns the Prometheus rules with each number that an alert compares against replaced by the value of the
+     * corresponding {@link AlertThreshold}.
      *
-     * @throws IllegalStateException if an alert does not have exactly one threshold per limit
+     * @throws IllegalStateException if an alert has more or fewer such numbers than it has thresholds
      */
     static String into(String rules, ToDoubleFunction<AlertThreshold> value) {
         return ALERT.matcher(rules)

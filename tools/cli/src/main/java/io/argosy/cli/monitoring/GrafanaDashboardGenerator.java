@@ -117,7 +117,10 @@ final class GrafanaDashboardGenerator {
                 .orElseThrow();
     }
 
-    /** Lays out one panel per metric. A {@code _max} metric is drawn in the panel of the metric that it limits. */
+    /**
+     * Adds one chart per metric to the dashboard. A metric named {@code X_max} is the limit of metric {@code X}, and is
+     * drawn in the chart of {@code X}.
+     */
     private void place(List<Metric> charts, ArrayNode panels) {
         int x = 0;
         for (Metric metric : charts) {

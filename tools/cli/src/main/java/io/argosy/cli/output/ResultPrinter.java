@@ -49,7 +49,10 @@ public final class ResultPrinter {
         out.flush();
     }
 
-    /** Prints one item of a stream. JSON output has one line per item, because the stream may never end. */
+    /**
+     * Prints one result of a command that emits results continuously, such as {@code argosy consume}. JSON is printed
+     * as one line per result instead of as an array, because the output may never end.
+     */
     public void item(String kind, ObjectNode body, Supplier<String> forPeople) {
         if (format == OutputFormat.JSON) {
             out.println(JsonDocuments.titled(kind, body));
@@ -59,7 +62,10 @@ public final class ResultPrinter {
         }
     }
 
-    /** Prints one item of a stream, using the field definitions to build its JSON. */
+    /**
+     * Prints one result of a command that emits results continuously. {@code fields} defines the result's JSON form,
+     * and {@code forPeople} its text form.
+     */
     public <T> void item(String kind, T item, OutputFields<T> fields, Supplier<String> forPeople) {
         item(kind, isTable() ? JsonDocuments.object() : fields.json(item), forPeople);
     }

@@ -53,8 +53,8 @@ public final class StandardOutput extends PrintWriter {
     }
 
     /**
-     * Detects a stream's destination. The launcher script reports which streams are terminals, because the JVM cannot
-     * test a single stream.
+     * Returns whether a file descriptor is connected to a terminal, a pipe or a file. Terminals are reported by the
+     * launcher script in a system property, because the JVM cannot test an individual descriptor.
      */
     private static Destination kind(int descriptor) {
         if (System.getProperty("argosy.terminals", "").indexOf('0' + descriptor) >= 0) {

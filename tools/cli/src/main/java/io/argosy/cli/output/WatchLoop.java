@@ -58,7 +58,10 @@ public final class WatchLoop {
         }
     }
 
-    /** Exits with code 0. Waits up to a second for the current output, so that no document is truncated. */
+    /**
+     * Handles Ctrl-C by exiting with code 0. First waits up to a second for any printing in progress, so that a JSON or
+     * YAML document is not cut off.
+     */
     private void stop() {
         try {
             boolean unused = printing.tryLock(1, TimeUnit.SECONDS);

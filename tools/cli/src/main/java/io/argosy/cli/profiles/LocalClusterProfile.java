@@ -47,8 +47,9 @@ public record LocalClusterProfile(String name, boolean isCurrent) {
     }
 
     /**
-     * Returns whether a cluster listens at the default address. Sends a request, because other programs use that port
-     * too. A rejection also identifies a cluster.
+     * Returns whether an Argosy cluster listens at the CLI's default address. An open port is not enough, because other
+     * programs use the same port, so this sends a request. Even a rejection of the request proves that the server is
+     * Argosy.
      */
     private static boolean defaultIsTaken() {
         if (ConnectionFailureProbe.problem(ClusterConnectionOptions.ENDPOINTS_DEFAULT)

@@ -108,8 +108,8 @@ public final class ProfileCommand extends ParentCommand {
         }
 
         /**
-         * Returns the absolute path of an existing file. Any other value may be a secret passed by mistake, so it is
-         * neither saved nor printed.
+         * Returns the absolute path of the file that an option names, and fails if there is no such file. The error
+         * omits the value, because the user may have passed a secret instead of a path.
          */
         private static String absolute(String option, String value) {
             Path file = Path.of(value);

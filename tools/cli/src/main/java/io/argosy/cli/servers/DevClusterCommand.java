@@ -189,7 +189,8 @@ public final class DevClusterCommand implements Runnable {
                 for (String scripts : List.of("scripts", "bin")) {
                     Path script = folder.resolve(scripts).resolve("argosy");
                     if (Files.isExecutable(script) && Files.isRegularFile(script)) {
-                        // Return an absolute path, because another terminal may have another working directory.
+                        // Return the script's absolute path, because the user runs the examples in another terminal and
+                        // directory.
                         return script.toString();
                     }
                 }
@@ -244,7 +245,10 @@ public final class DevClusterCommand implements Runnable {
         }
     }
 
-    /** Writes the cluster's profile. A failure is only reported, because the cluster also works without a profile. */
+    /**
+     * Saves a connection profile through which other CLI commands find this cluster. A failure to save is printed but
+     * not fatal, because the cluster also works without a profile.
+     */
     private Optional<LocalClusterProfile> profile(DevCluster cluster, Path where) {
         CliEnvironment around = RootCommandOptions.environmentOf(spec);
         if (!LocalClusterProfile.isWanted(around)) {
@@ -272,7 +276,7 @@ public final class DevClusterCommand implements Runnable {
         return ConsoleCommand.start(host, DevPorts.isFree(port) ? port : 0, access);
     }
 
-    /** A shell command that points other commands at the cluster. */
+    /** Returns a shell command that sets the environment variables with which the CLI connects to this cluster. */
     static String exportLine(String endpoints, Path secretFile) {
         return "export ARGOSY_ENDPOINTS=" + ShellQuoting.quote(endpoints) + " ARGOSY_SECRET_FILE="
                 + ShellQuoting.quote(secretFile.toString());

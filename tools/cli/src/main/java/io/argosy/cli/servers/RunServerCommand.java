@@ -24,7 +24,8 @@ public abstract class RunServerCommand implements Runnable {
     @SuppressWarnings("NullAway.Init") // Set by picocli before run.
     private CommandSpec spec;
 
-    // The servers parse these options themselves. They are declared here for shell completion and the reference.
+    // The servers parse these options themselves. They are declared here only for shell completion and the generated
+    // CLI reference.
 
     @Option(names = "--config", paramLabel = "FILE", description = "Configuration file in YAML format")
     @SuppressWarnings("UnusedVariable")

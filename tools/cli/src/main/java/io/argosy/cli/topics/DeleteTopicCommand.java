@@ -39,7 +39,10 @@ import picocli.CommandLine.Parameters;
         footer = "argosy topic delete orders --yes")
 final class DeleteTopicCommand extends MultiBrokerGroupCommand {
 
-    /** If the newest message is younger than this, a producer is assumed to be still sending. */
+    /**
+     * If the topic's newest message is younger than this, the confirmation prompt warns that producers are still
+     * sending.
+     */
     private static final long SENDING_MILLIS = 60_000;
 
     private static final String FIFO_WARNING =
@@ -138,8 +141,8 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     }
 
     /**
-     * Describes the topic in every broker group. All must respond, because deletions are not synchronized between
-     * broker groups.
+     * Returns the topic's description from each broker group that hosts it. Fails unless all broker groups respond,
+     * because one that missed the deletion would keep its part of the topic.
      */
     private static List<GroupResult<DescribeTopicResponse>> places(
             AdminClient admin, BrokerGroupFanOut each, Function<Group, DescribeTopicResponse> describe) {
@@ -175,8 +178,8 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     }
 
     /**
-     * Describes the topic. Returns an empty description if the user lacks permission, so that the deletion itself is
-     * rejected and recorded in the audit log.
+     * Describes the topic in one broker group. Returns an empty description if the user may not describe the topic. The
+     * command then goes on to the delete request, so that the audit log records the rejected deletion.
      */
     private DescribeTopicResponse describe(AdminClient admin, Group where) {
         return CommandFailure.unless(
@@ -185,7 +188,10 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
                 .orElse(DescribeTopicResponse.getDefaultInstance());
     }
 
-    /** Describes what would be deleted, for the confirmation prompt. Fails first if the deletion is impossible. */
+    /**
+     * Describes the data that the deletion would remove, for the confirmation prompt. Throws if the topic does not
+     * exist or a broker group is unavailable.
+     */
     private String describeLoss() {
         try (AdminClient admin = common.admin()) {
             BrokerGroupFanOut each = brokerGroup.each(common::note);

@@ -112,8 +112,8 @@ public final class AccessControlCommands {
                     "the list of missing permissions overflowed, so clients may lack permissions that it does"
                             + " not show. Reset the list with 'argosy acl missing --forget' and let all clients run for"
                             + " a while. Alternatively, add" + anyway);
-            // Only warn about clients with unknown access keys. Anyone can send such a key, so it must not prevent an
-            // operator from enabling access control.
+            // Clients with unknown access keys cause only a warning. Anyone can send a made-up key, and that must not
+            // keep an operator from enabling access control.
             if (missing.size() < counted.rights().size()) {
                 common.note("warning: some clients use access keys that belong to no user. These clients are rejected"
                         + " from now on; 'argosy acl missing' lists their addresses");
@@ -171,7 +171,10 @@ public final class AccessControlCommands {
         @ArgGroup(multiplicity = "1")
         private final RotationOptions other = new RotationOptions();
 
-        /** The mutually exclusive options that select the rotation step and the second cluster secret. */
+        /**
+         * The mutually exclusive options of {@code cluster rekey}. They either finish a rotation of the cluster secret,
+         * or name the file with the new or the previous secret.
+         */
         static final class RotationOptions {
             @Option(
                     names = "--end",
@@ -236,8 +239,8 @@ public final class AccessControlCommands {
         }
 
         /**
-         * Fails if a reachable server lacks the new secret, because it would be cut off once the others drop the old
-         * secret.
+         * Fails if a reachable server does not have the new cluster secret yet. Such a server would be locked out once
+         * the others stop accepting the old secret.
          */
         private void requireKnown(AdminClient admin, ClusterSecret newest) {
             Map<String, String> servers = new TreeMap<>();

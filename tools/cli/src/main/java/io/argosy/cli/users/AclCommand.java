@@ -291,7 +291,10 @@ public final class AclCommand extends ParentCommand {
             return lines.isEmpty() ? "" : newline + String.join(newline, lines) + newline;
         }
 
-        /** Prints the grants for other namespaces as shell comments, below a warning. */
+        /**
+         * Formats {@code acl grant} commands as shell comments below a warning. Used for grants that would give a user
+         * access to another tenant's namespace.
+         */
         private static String commented(Collection<String> commands) {
             String warning = "these permissions are in a namespace where the user has no permissions yet: ask the"
                     + " owners of the namespace before you grant them";
@@ -334,11 +337,11 @@ public final class AclCommand extends ParentCommand {
     }
 
     /**
-     * The missing permissions reported by all replicas.
+     * The permissions that clients needed but did not have, as reported by the replicas.
      *
      * @param whole whether all replicas responded
-     * @param sinceMillis the time since which every responding replica has been tracking
-     * @param incomplete whether a replica's list has overflowed
+     * @param sinceMillis the time since which every responding replica has been recording missing permissions
+     * @param incomplete whether a replica saw more missing permissions than it can store
      */
     record MissingPermissions(List<MissingRight> rights, boolean whole, long sinceMillis, boolean incomplete) {}
 
@@ -348,9 +351,9 @@ public final class AclCommand extends ParentCommand {
     }
 
     /**
-     * Collects the missing permissions from all replicas.
+     * Asks all replicas which permissions their clients needed but did not have.
      *
-     * @param forget whether the replicas clear their lists afterwards
+     * @param forget whether the replicas clear their lists of such permissions afterwards
      */
     static MissingPermissions missing(AdminClient admin, ClusterConnectionOptions common, boolean forget) {
         ListMissingRightsRequest request =
@@ -360,8 +363,8 @@ public final class AclCommand extends ParentCommand {
         List<ListMissingRightsResponse> answers =
                 said.stream().flatMap(each -> each.answer().stream()).toList();
         if (answers.isEmpty()) {
-            // Fail, because an empty list would suggest that nothing is missing. Prefer a permission error to a
-            // connection error.
+            // No replica responded. Throw, because an empty list would suggest that no permission is missing. Report a
+            // permission error in preference to a connection error.
             throw said.stream()
                     .sorted(Comparator.comparing(each -> !each.rejected()))
                     .flatMap(each -> each.failure().stream())

@@ -45,7 +45,7 @@ public final class AuditCommand extends ParentCommand {
             footer = {"argosy audit list --since 24h", "argosy audit list --kind logins"})
     static final class ListAll extends MultiBrokerGroupCommand {
 
-        /** The maximum number of events per response. */
+        /** The maximum number of audit events that one request fetches. */
         private static final int PAGE = 1000;
 
         @Option(

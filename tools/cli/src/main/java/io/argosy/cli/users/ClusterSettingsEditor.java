@@ -38,8 +38,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Reads and changes the cluster-wide settings: users, permissions and namespaces. Reads query all broker groups.
- * Changes go to the home broker group, initially the first by name, and are retried if a concurrent change wins.
+ * Reads and changes the cluster-wide settings: users, permissions and namespaces. Every broker group has a copy, and a
+ * read returns the newest one. Changes go to one designated broker group, called the home, which is initially the first
+ * by name. A change is retried if it conflicts with a concurrent one.
  */
 final class ClusterSettingsEditor {
 
@@ -50,7 +51,10 @@ final class ClusterSettingsEditor {
             .thenComparing(SettingsStamp::getHome)
             .thenComparingLong(SettingsStamp::getVersion);
 
-    /** A modification of the settings. It is applied again on each retry that finds changed settings. */
+    /**
+     * A modification of the cluster-wide settings. It may be called several times, because it is applied afresh if
+     * another client changes the settings concurrently.
+     */
     @FunctionalInterface
     interface SettingsEdit {
         void apply(SettingsDraft editing);
@@ -63,9 +67,9 @@ final class ClusterSettingsEditor {
         final ClusterSettings.Builder settings;
 
         /**
-         * Copies the settings for one attempt.
+         * Creates a mutable copy of the settings for one attempt to change them.
          *
-         * @param sealed the secrets encrypted by all attempts of this change
+         * @param sealed collects the encrypted user secrets of all attempts, so that a retry can recognize them
          */
         private SettingsDraft(ClusterSettings settings, UserSecretSealer sealing, Set<ByteString> sealed) {
             this.settings = settings.toBuilder();
@@ -84,14 +88,17 @@ final class ClusterSettingsEditor {
         }
 
         /**
-         * Returns whether an earlier attempt of this change, whose response was lost, has already stored the user's
-         * secret.
+         * Returns whether the user already has a secret that an earlier attempt of this change added. That happens if
+         * the attempt succeeded but its response was lost.
          */
         boolean hasSealed(User user) {
             return user.getSecretsList().stream().anyMatch(sealed::contains);
         }
 
-        /** Lets the cluster secret {@code next} decrypt the users' secrets, in addition to {@code known}. */
+        /**
+         * Makes the stored user secrets decryptable with the cluster secret {@code next} as well as with the cluster
+         * secret {@code known}. Used while the cluster secret is rotated.
+         */
         void openWith(ClusterSecret next, ClusterSecret known) {
             UserSecretCipher keeper = UserSecretCipher.of(settings.build(), known)
                     .orElseThrow(() -> CommandFailure.rejected(
@@ -106,8 +113,8 @@ final class ClusterSettingsEditor {
         }
 
         /**
-         * Re-encrypts the users' secrets so that only the newest cluster secret can decrypt them. Uses a new data key,
-         * because a holder of the old cluster secret may have kept the previous key.
+         * Re-encrypts the stored user secrets so that only the newest cluster secret can decrypt them. They get a new
+         * encryption key, because someone who had the old cluster secret may have saved the previous key.
          */
         void sealFor(ClusterSecret cluster) {
             SecureRandom random = new SecureRandom();
@@ -134,7 +141,11 @@ final class ClusterSettingsEditor {
         }
     }
 
-    /** One broker group's copy of the settings. The table is empty if the broker group has none. */
+    /**
+     * One broker group's copy of the cluster-wide settings.
+     *
+     * @param table the settings and their version, or empty if the broker group has no settings yet
+     */
     private record BrokerGroupCopy(Group group, Optional<SettingsTable> table, boolean enforcesTenantLimits) {}
 
     private final AdminClient admin;
@@ -149,21 +160,21 @@ final class ClusterSettingsEditor {
         this.groups = admin.groups();
     }
 
-    /** Reads the settings with a temporary admin client. */
+    /** Reads the cluster-wide settings, using an admin client that is opened for this call. */
     static ClusterSettings read(ClusterConnectionOptions common) {
         try (AdminClient admin = common.admin()) {
             return new ClusterSettingsEditor(admin, common).read();
         }
     }
 
-    /** Changes the settings with a temporary admin client. */
+    /** Changes the cluster-wide settings, using an admin client that is opened for this call. */
     static ClusterSettings change(ClusterConnectionOptions common, SettingsEdit edit) {
         try (AdminClient admin = common.admin()) {
             return new ClusterSettingsEditor(admin, common).change(edit);
         }
     }
 
-    /** Returns the newest settings of any broker group. */
+    /** Reads each broker group's copy of the cluster-wide settings, and returns the newest. */
     ClusterSettings read() {
         return content(newest(parts()));
     }
@@ -243,8 +254,8 @@ final class ClusterSettingsEditor {
     /** Applies the edit, and waits briefly until all replicas have the new settings. */
     ClusterSettings change(SettingsEdit edit) {
         long startNanos = System.nanoTime();
-        // Maps the settings that each attempt read to the edited settings that it sent. A retry uses this to recognize
-        // an edit that a leader committed without responding.
+        // For each attempt, maps the settings that it read to the edited settings that it sent. If a retry reads
+        // settings that were sent earlier, that attempt was committed and only its response was lost.
         Map<ClusterSettings, ClusterSettings> sent = new HashMap<>();
         Set<ByteString> sealed = new HashSet<>();
         Optional<CommandFailure> failure = Optional.empty();
@@ -297,9 +308,9 @@ final class ClusterSettingsEditor {
     }
 
     /**
-     * Fails if the change adds per-tenant limits that some broker group is too old to enforce. The CLI must check this,
-     * because the broker group that commits the change checks only its own feature level, and older versions check
-     * nothing.
+     * Fails if the change adds per-user limits, such as a maximum number of topics, that some broker group is too old
+     * to enforce. Only the CLI can check this, because the broker group that commits the change knows just its own
+     * feature level.
      */
     private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> parts) {
         if (!ClusterSettingsValidator.addsTenantLimits(before, next)) {
@@ -331,8 +342,8 @@ final class ClusterSettingsEditor {
     }
 
     /**
-     * Makes {@code next} the home broker group. If the current home has a leader, that leader commits the move, so that
-     * no concurrent change is lost.
+     * Makes {@code next} the home broker group, which handles all changes to users and permissions. If the current home
+     * has a leader, that leader commits the switch, so that no concurrent settings change is lost.
      *
      * @param replace whether the users and permissions of {@code next} overwrite those of all other broker groups
      */
@@ -375,7 +386,8 @@ final class ClusterSettingsEditor {
                     .map(BrokerGroupCopy::group)
                     .filter(group -> !group.name().equals(next.name()))
                     .toList();
-            // Written in parallel, so that the timeouts of leaderless groups do not add up.
+            // Write to the other broker groups in parallel, so that the timeouts of those without a leader do not add
+            // up.
             admin.inParallel(others, group -> problem(group, moved))
                     .forEach(answer -> answer.get().ifPresent(common::note));
         }
@@ -383,9 +395,9 @@ final class ClusterSettingsEditor {
     }
 
     /**
-     * Commits the change of the home broker group, which is the group that handles all settings changes. The current
-     * home commits it if it has a leader. Otherwise the new home does, and its copy wins because it has a higher era
-     * (an epoch number).
+     * Commits settings that name a new home, which is the broker group that handles all settings changes. Writes them
+     * to the current home if it has a leader, and otherwise to the new home. They supersede all other copies, because
+     * they carry a higher epoch number.
      */
     private boolean handOver(Group home, Group next, SettingsTable moved, OptionalLong changed) {
         try {
@@ -423,7 +435,7 @@ final class ClusterSettingsEditor {
         return admin.withRetries(
                         () -> replace(where, table.getStamp(), table.getContent(), changed),
                         ClusterSettingsEditor::isRetryable)
-                // An earlier attempt may have succeeded.
+                // A version conflict can also mean that an earlier attempt of this write succeeded.
                 || describe(where).getTable().getStamp().equals(table.getStamp());
     }
 
@@ -453,7 +465,10 @@ final class ClusterSettingsEditor {
                         + " cluster home GROUP'"));
     }
 
-    /** Replaces the settings with a compare-and-set on the version. Returns false if a concurrent change won. */
+    /**
+     * Replaces a broker group's copy of the cluster-wide settings, provided that its version is still the expected one.
+     * Returns false if another client changed the settings first.
+     */
     private boolean replace(Group where, SettingsStamp stamp, ByteString content, OptionalLong changed) {
         ReplaceSettingsRequest.Builder request = ReplaceSettingsRequest.newBuilder()
                 .setTable(SettingsTable.newBuilder().setStamp(stamp).setContent(content));
@@ -463,8 +478,8 @@ final class ClusterSettingsEditor {
     }
 
     /**
-     * Waits up to five seconds until every replica has the settings, then reports those that do not. Their clients are
-     * still authorized with the old settings.
+     * Waits up to five seconds until every replica has the given version of the cluster-wide settings. Prints a note
+     * about the replicas that do not, because they still authorize clients with the old settings.
      */
     private void awaitCopies(SettingsStamp stamp) {
         long endNanos = System.nanoTime() + COPIED_NANOS;

@@ -53,10 +53,11 @@ public final class NamespaceCommand extends ParentCommand {
         private boolean yes;
 
         /**
-         * Fails if affected clients are connected, unless {@code --yes} was given. They would switch topics immediately
-         * and leave unread messages behind.
+         * Fails if clients of the namespace are connected, unless {@code --yes} was given. Changing the namespace's
+         * isolation would switch such clients to other topics at once, leaving their unread messages behind.
          *
-         * @param renamed selects the namespace's clients whose topic and group names would resolve differently
+         * @param renamed selects the clients whose topic and consumer group names would resolve differently after the
+         *     change
          */
         private void requireNoClients(
                 AdminClient admin,
@@ -125,8 +126,8 @@ public final class NamespaceCommand extends ParentCommand {
         }
 
         /**
-         * Returns whether the client adds the namespace prefix itself, as remoting clients do. Isolation does not
-         * affect such a client.
+         * Returns whether the client puts the namespace prefix into its topic and consumer group names itself, as
+         * clients of RocketMQ's remoting protocol do. Isolating the namespace changes nothing for such a client.
          */
         private static boolean hasFullNames(ClientInfo client) {
             List<String> names = new ArrayList<>(client.getTopicsList());

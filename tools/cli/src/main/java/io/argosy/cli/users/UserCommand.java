@@ -64,7 +64,7 @@ public final class UserCommand extends ParentCommand {
     /** The number of random bytes in a generated secret. */
     private static final int SECRET_BYTES = 24;
 
-    /** The minimum length of a supplied secret that causes no warning. */
+    /** A user secret supplied with {@code --secret-from} causes a warning if it has fewer characters than this. */
     private static final int SECRET_CHARACTERS_GOOD = 16;
 
     /** The maximum number of secrets per user. The second secret allows rotation without downtime. */
@@ -154,8 +154,8 @@ public final class UserCommand extends ParentCommand {
     }
 
     /**
-     * Reads or generates a secret, stores it with {@code edit}, and prints the credentials. If the outcome is unknown,
-     * the error includes a generated secret, because the change may still take effect.
+     * Reads or generates a user's secret, stores it by means of {@code edit}, and prints the credentials. If it is
+     * unknown whether a generated secret was stored, the error message shows the secret, which would otherwise be lost.
      */
     private static void storeSecret(
             ClusterConnectionOptions common,
@@ -208,7 +208,8 @@ public final class UserCommand extends ParentCommand {
             Map<String, Long> olderSecrets = new HashMap<>();
             try (AdminClient admin = common.admin()) {
                 settings = new ClusterSettingsEditor(admin, common).read();
-                // An unreachable broker group makes only the address counts incomplete, not the user list.
+                // Tolerate unreachable broker groups here. They only make the counts of client addresses too low, and
+                // the list of users is still complete.
                 ClientCommand.connected(admin, new BrokerGroupFanOut(common::note))
                         .forEach(client -> addresses
                                 .computeIfAbsent(client.getUser(), user -> new HashSet<>())

@@ -26,13 +26,19 @@ final class UserNamespaceIndex {
                         .add(namespace(grant.getResource())));
     }
 
-    /** Returns whether the user already has permissions in the resource's namespace, or has no permissions at all. */
+    /**
+     * Returns whether a missing permission lies in a namespace where the user already has other permissions. Also
+     * returns true for a user without any permissions. False suggests an attempt to access another tenant.
+     */
     boolean has(MissingRight right) {
         Set<String> own = byUser.getOrDefault(right.getUser(), Set.of());
         return own.isEmpty() || own.contains(namespace(right.getResource()));
     }
 
-    /** Returns the isolated namespace of a resource such as {@code topic:shop%orders}, or an empty string. */
+    /**
+     * Returns the namespace of a resource, such as {@code shop} for {@code topic:shop%orders}. Returns an empty string
+     * if the resource is not in an isolated namespace.
+     */
     private String namespace(String resource) {
         String name = resource.substring(resource.indexOf(':') + 1);
         return isolated.stream()

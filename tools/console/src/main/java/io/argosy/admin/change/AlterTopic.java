@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
 public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implements ClusterChange {
 
     /**
-     * Validates the options.
+     * Validates the options of a topic change, and builds the change from them.
      *
-     * @param request the other settings to change
-     * @param queues the new total, {@code +N} to add queues, or empty to keep the count
+     * @param request the settings to change, other than the queue count and retention
+     * @param queues the new total number of queues, {@code +N} to add queues, or empty to keep the count
      */
     public static AlterTopic of(
             String name,

@@ -23,7 +23,10 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
 
     private static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
 
-    /** How long all messages must fail before the broker stops counting attempts. */
+    /**
+     * How long every delivery to a consumer group must fail before the broker assumes an outage and stops counting
+     * delivery attempts.
+     */
     private static final Duration BACKOFF_AFTER = Duration.ofSeconds(30);
 
     public static ConfigureGroupRequest.Builder pause(Duration time, String reason) {
@@ -51,8 +54,8 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         each.deferUnreachable(settings.getOwn().getChangedMillis());
         if (request.equals(
                 ConfigureGroupRequest.newBuilder().setName(name).setCreate(true).build())) {
-            // A consumer group with default settings need not be created in unreachable broker groups, because
-            // its first consumer creates it there.
+            // Unreachable broker groups do not matter when all settings are defaults, because the first consumer
+            // auto-creates the same consumer group there.
             each.ignoreUnreachable();
         }
         if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {
@@ -102,8 +105,8 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
     }
 
     /**
-     * Describes how long filters are kept. Empty for the default, and for older brokers, which do not report the
-     * setting.
+     * Describes how long the broker remembers the message filters of the consumer group's offline consumers. Returns an
+     * empty string if the setting has its default, or an older broker does not report it.
      */
     private static String kept(GroupSettingsInfo settings) {
         Duration time = Duration.ofMillis(settings.getKeepFiltersMillis());

@@ -33,7 +33,7 @@ public record CreateTopic(
         boolean ifNotExists)
         implements ClusterChange {
 
-    /** The brokers treat 0 as "use the default", which an operator who enters 0 does not mean. */
+    /** Rejects zero values, because the brokers would silently interpret 0 as "use the default". */
     public CreateTopic {
         CommandFailure.usageIf(queues != null && queues < 1, "--queues must be 1 or more");
         CommandFailure.usageIf(retention != null && retention.isZero(), "--retention must be 1m or more");
@@ -74,8 +74,8 @@ public record CreateTopic(
     }
 
     /**
-     * Returns the broker groups that already host the topic, which will report that it exists. Otherwise selects
-     * the broker groups for the new topic.
+     * Returns the broker groups to which the create request is sent. If the topic exists, these are its current hosts,
+     * which will respond that it already exists. Otherwise they are the hosts chosen for the new topic.
      */
     private List<Group> places(AdminClient admin, BrokerGroupFanOut each) {
         List<Group> candidates = each.groups(admin);
@@ -133,7 +133,10 @@ public record CreateTopic(
         return ifNotExists && answer.getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS;
     }
 
-    /** Fails if the broker ignored the option. Older brokers create the topic without it. */
+    /**
+     * Fails if the topic was created without the requested {@code --when-full} policy, which older brokers silently
+     * ignore.
+     */
     private void checkWhenFull(TopicInfo topic) {
         if (whenFull == WhenFull.WHEN_FULL_REFUSE && topic.getWhenFull() != whenFull) {
             throw CommandFailure.rejected("topic " + topic.getName()

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The settings of one consumer group in each broker group that responded. */
+/**
+ * The settings of one consumer group as stored by each broker group. Broker groups that did not respond are left out.
+ */
 public final class GroupSettingsByBrokerGroup {
     /** The settings by broker group. A value is empty if the consumer group does not exist there. */
     private final Map<Group, Optional<ConfigureGroupRequest>> settings = new LinkedHashMap<>();
@@ -37,7 +39,10 @@ public final class GroupSettingsByBrokerGroup {
         return List.copyOf(settings.keySet());
     }
 
-    /** Returns the broker groups in which the consumer group exists (true) or does not exist (false). */
+    /**
+     * Returns the broker groups that have the consumer group if the argument is true, and those that lack it if the
+     * argument is false.
+     */
     public List<Group> having(boolean it) {
         return settings.keySet().stream()
                 .filter(where -> at(where).isPresent() == it)
@@ -49,8 +54,8 @@ public final class GroupSettingsByBrokerGroup {
     }
 
     /**
-     * Builds the request for one broker group. If the consumer group exists nowhere, the request creates it only if the
-     * change asks for that.
+     * Builds the request that applies a settings change in one broker group. The request also creates the consumer
+     * group there if it exists only in other broker groups, or if the change itself is a creation.
      */
     ConfigureGroupRequest request(Group where, ConfigureGroupRequest change, long nowMillis) {
         List<ConfigureGroupRequest> all =
@@ -74,8 +79,9 @@ public final class GroupSettingsByBrokerGroup {
     }
 
     /**
-     * Fails if the consumer group has connected consumers in any broker group. Each leader knows only its own
-     * consumers, so without this check some broker groups could delete the group while others reject the deletion.
+     * Fails if the consumer group has connected consumers in any broker group. Called before a deletion, because each
+     * broker group checks only its own consumers. Otherwise some broker groups could delete the consumer group while
+     * others refuse.
      */
     public static void requireNoConsumers(
             AdminClient admin, BrokerGroupFanOut each, List<Group> groups, String name, String consequence) {

@@ -45,8 +45,8 @@ public final class MembershipOperations {
     private static final List<String> TRANSIENT =
             List.of("TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY", "NOT_HEARD_YET");
     /**
-     * The rejection reasons that can occur when the replica ID is unknown: none given, UNKNOWN_REPLICA, and the reasons
-     * that the leader checks before it looks up the replica.
+     * The reasons with which the leader may reject the removal of a replica that is not a member. Besides
+     * UNKNOWN_REPLICA and an empty reason, these are the rejections that occur before the leader looks up the replica.
      */
     private static final List<String> MAY_HIDE_UNKNOWN =
             List.of("", "UNKNOWN_REPLICA", "TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY");
@@ -84,9 +84,10 @@ public final class MembershipOperations {
     }
 
     /**
-     * An admin request and the accessors for its response.
+     * A membership or leadership request, with functions that extract the status and rejection reason from its
+     * response.
      *
-     * @param done the rejection reason that means that the request has already been applied
+     * @param done the rejection reason that a retry gets if an earlier attempt has already applied the change
      */
     private record ChangeRequest<T>(
             Function<AdminBlockingStub, T> call,
@@ -119,8 +120,8 @@ public final class MembershipOperations {
 
         /** Returns the leader's response, or empty if a retry showed that an earlier attempt had applied the change. */
         Optional<T> run(AdminClient admin, Group group) {
-            // All attempts normally share one request timeout. If the policy has its own time limit, such as for a
-            // replica to catch up, each attempt gets a full request timeout.
+            // Normally all attempts together must finish within one request timeout. A retry policy with its own time
+            // limit, such as waiting for a replica to catch up, instead gives each attempt a full request timeout.
             return policy.atMost.equals(admin.timeout())
                     ? admin.inOneTimeout(() -> repeat(admin, group))
                     : repeat(admin, group);
@@ -149,7 +150,8 @@ public final class MembershipOperations {
                         }
                         throw e.isUnreachable() ? leaderless(admin, group).orElse(e) : e;
                     }
-                    // Report only transient reasons as progress. Other reasons are reported once, as the final error.
+                    // Tell the user why the command is waiting only if the rejection is transient. Any other rejection
+                    // is printed once, as the final error.
                     if (policy.passing.contains(reason) && !lacks.equals(said) && now - saidNanos >= REPORT_NANOS) {
                         policy.progress.accept(lacks);
                         said = lacks;
@@ -191,14 +193,14 @@ public final class MembershipOperations {
     }
 
     /**
-     * Adds a learner.
+     * Adds a replica to the broker group as a learner (a non-voting member).
      *
-     * @param adminGiven whether the operator specified the admin address, which is then verified
-     * @param defaultPeer the peer address to suggest if the given one is an admin port
+     * @param adminGiven whether the operator specified the replica's admin address, which is then verified
+     * @param defaultPeer supplies the peer address to suggest if the operator passed an admin port as the peer address
      */
     public static void add(
             AdminClient admin, Group group, AddLearner learner, boolean adminGiven, Supplier<String> defaultPeer) {
-        // The leader verifies the replica ID at the peer address, but not at the client and admin addresses.
+        // Check that the right replica listens at the admin address, because the leader verifies only the peer address.
         if (adminGiven) {
             checkAdmin(admin, learner.getReplicaId(), learner.getAdminAddress());
         }
@@ -212,7 +214,8 @@ public final class MembershipOperations {
             if (!insistence.reason.equals("UNREACHABLE")) {
                 throw e;
             }
-            // If the address is not an admin port, the original error of the leader is reported.
+            // The leader could not reach the peer address. Find out whether the operator passed an admin port by
+            // mistake; if not, rethrow the leader's error.
             Optional<Integer> who = CommandFailure.unless(
                     any -> true,
                     () -> admin.describeAt(learner.getPeerAddress()).getReplicaId());
@@ -243,8 +246,8 @@ public final class MembershipOperations {
     }
 
     /**
-     * Removes a replica. If the replica is the leader, leadership is transferred first so that sends continue. A dry
-     * run comes before that, so that a rejected removal causes no transfer.
+     * Removes a replica from the broker group. If the replica is the leader, transfers leadership first so that sends
+     * continue. Starts with a dry run of the removal, to avoid a needless transfer if the removal would be rejected.
      */
     public static void remove(AdminClient admin, Group group, int id) {
         boolean leads = new RetryingRequest<>(change(removalDryRun(id), ""), defaultRetry(admin))
@@ -258,8 +261,8 @@ public final class MembershipOperations {
     }
 
     /**
-     * Fails if the replica is not a member. Ignores other obstacles to its removal, which may clear once its
-     * replacement is a voter.
+     * Fails if the replica is not a member of the broker group, which is tested with a dry run of its removal. Ignores
+     * other reasons for rejecting the removal, because they may disappear once a replacement replica is a voter.
      */
     public static void checkMember(AdminClient admin, Group group, int id) {
         ChangeMembershipRequest request = removalDryRun(id);
@@ -278,13 +281,13 @@ public final class MembershipOperations {
     }
 
     public static void setPriority(AdminClient admin, Group group, int id, int priority) {
-        // The request is idempotent.
+        // Setting a priority is idempotent, so a retry needs no "already done" rejection reason.
         var wanted = Prioritise.newBuilder().setReplicaId(id).setPriority(priority);
         changeWithRetry(admin, group, ChangeMembershipRequest.newBuilder().setPrioritise(wanted), "");
     }
 
     public static void flush(AdminClient admin, Group group, FlushMode mode) {
-        // The request is idempotent.
+        // Setting the flush mode is idempotent, so a retry needs no "already done" rejection reason.
         changeWithRetry(admin, group, ChangeMembershipRequest.newBuilder().setFlush(mode), "");
     }
 

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Selects the broker groups for a new topic, and waits for its route. Until the name servers learn of the topic, they
- * give clients the default number of queues.
+ * Waits until the name servers know a newly created topic. Before that, they give clients a route with the default
+ * number of queues instead of the real one.
  */
 public final class NewTopicPlacer {
 

@@ -26,9 +26,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Redrives the dead-letter messages of a consumer group that match a filter.
+ * Redrives a consumer group's dead-letter messages, that is, sends them back to their original topics for another
+ * delivery. A filter can limit which messages are sent.
  *
- * @param where an SQL92 condition; empty for none
+ * @param where an SQL92 condition on message properties; empty for none
  * @param rate the maximum number of messages per second; null for no limit
  */
 public record RedriveDeadLetters(
@@ -94,8 +95,8 @@ public record RedriveDeadLetters(
     }
 
     /**
-     * Returns the topic's other consumer groups. The redrive needs no permission to describe the topic, so a rejection
-     * here must not stop it.
+     * Returns the topic's other consumer groups, to warn that they will receive the redriven messages too. Returns none
+     * if the user may not describe the topic, because redriving does not need that permission.
      */
     private List<String> otherGroupsOf(AdminClient admin, BrokerGroupFanOut each, Group at, String topic) {
 
@@ -142,7 +143,8 @@ public record RedriveDeadLetters(
     private long redrive(AdminClient admin, Group at, List<DeadLetter> letters) {
         int batchSize = Math.min(BrokerGroupAdmin.REDRIVE_BATCH_MAX, rate == null ? Integer.MAX_VALUE : rate);
         long startNanos = System.nanoTime();
-        // Older brokers use the filter and the maximum instead of the list of messages.
+        // Also send the filter and batch size, because older brokers ignore the explicit list of messages and select
+        // them by these fields.
         RedriveRequest template = RedriveRequest.newBuilder()
                 .setGroup(group)
                 .setTags(tags)

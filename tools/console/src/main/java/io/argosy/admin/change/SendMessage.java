@@ -26,7 +26,7 @@ public record SendMessage(Message message, Compression compression) implements C
         return send(admin.access(), each::say);
     }
 
-    /** Sends the message, which needs no credentials for admin requests. */
+    /** Sends the message through the ordinary client, so that no admin credentials are needed. */
     public ChangeResult send(ClusterConnectionConfig cluster, Consumer<String> say) {
         String topic = message.topic();
         try (RetryingClusterClient client = cluster.client()) {
@@ -53,10 +53,10 @@ public record SendMessage(Message message, Compression compression) implements C
     }
 
     /**
-     * Describes a send receipt.
+     * Formats a send receipt for the user.
      *
-     * @param inSeveral whether the topic spans several broker groups, so that the queue number needs the broker group's
-     *     name
+     * @param inSeveral whether the topic spans several broker groups; if so, the text also names the queue's broker
+     *     group
      */
     private static String describe(SendReceipt receipt, boolean inSeveral) {
         if (receipt.recallHandle().isPresent()) {
@@ -72,8 +72,8 @@ public record SendMessage(Message message, Compression compression) implements C
     }
 
     /**
-     * Returns whether the topic does not exist yet. The first send auto-creates it, even if the name is mistyped, so
-     * the user is told.
+     * Returns whether the topic does not exist yet, so that the send will auto-create it. The user is told about that,
+     * because the name may be mistyped.
      */
     public static boolean isNewTopic(RetryingClusterClient client, String topic, Duration timeout) {
         try {
@@ -89,8 +89,8 @@ public record SendMessage(Message message, Compression compression) implements C
     }
 
     /**
-     * Converts a send failure into a CLI error. Busy and unknown-outcome errors suggest a missing leader, unless a
-     * leader itself rejected the send.
+     * Converts a send failure into a CLI error. For "busy" and "unknown outcome" failures, adds a hint that the broker
+     * group may have no leader, unless the failure came from a leader.
      */
     public static RuntimeException explained(ArgosyException failure, String topic, ClusterConnectionConfig cluster) {
         if (failure instanceof ArgosyException.Refused) {

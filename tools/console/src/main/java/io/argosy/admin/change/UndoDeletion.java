@@ -34,10 +34,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Restores a deleted topic or consumer group.
  *
- * @param original the name that it had
+ * @param original the name that it had when it was deleted
  * @param as the name to restore it under; empty for the original name
- * @param replace whether to delete the resource that has the name now
- * @param id the deletion to undo; null for the most recent one
+ * @param replace whether to delete another topic or consumer group that now has the name
+ * @param id the ID of the deletion to undo; null for the most recent one
  */
 public record UndoDeletion(
         Kind kind,
@@ -49,12 +49,14 @@ public record UndoDeletion(
     private record RestoreResult(DeletedInfo info, UndeleteResponse said) {}
 
     /**
-     * The topic or consumer group that currently has the name, in one broker group.
+     * An existing topic or consumer group, in one broker group, that occupies the name under which a deleted one is to
+     * be restored.
      *
      * @param messages the number of stored messages; 0 for a consumer group
-     * @param restorable whether it could be restored after a deletion
-     * @param id increases with each creation in the broker group; 0 if the broker does not report it
-     * @param changedMillis when a topic's settings were last set, which {@code --replace} does too; 0 if unknown
+     * @param restorable whether deleting it could be undone
+     * @param id its ID, which is higher for resources created later; 0 if the broker does not report it
+     * @param changedMillis when the topic's settings were last changed or it was restored with {@code --replace}; 0 if
+     *     unknown
      * @param fifo whether it is a FIFO topic
      */
     private record CurrentNameHolder(long messages, boolean restorable, int id, long changedMillis, boolean fifo) {}
@@ -114,13 +116,14 @@ public record UndoDeletion(
         };
         List<Group> places = List.copyOf(parts.keySet());
         if (places.size() > 1) {
-            // Do a dry run everywhere first, because each leader knows only the consumers of its own broker group.
+            // Dry-run the restore in all broker groups first, so that it does not succeed in only some. Each may reject
+            // it because of connected consumers that the others cannot see.
             each.query(admin, places, where -> ask.apply(where, true));
             each.requireAll("so nothing was restored");
         }
         List<GroupResult<RestoreResult>> back = each.change(admin, places, where -> ask.apply(where, false));
-        // Delete the conflicting resources last: until the old resource is restored, clients would auto-create them
-        // again.
+        // Only now delete the topic or consumer group of the same name in the remaining broker groups. Had it been
+        // deleted before the restore, clients would have auto-created it again.
         List<Group> elsewhere =
                 groups.stream().filter(group -> !parts.containsKey(group)).toList();
         if (replace && !elsewhere.isEmpty()) {
@@ -142,7 +145,7 @@ public record UndoDeletion(
         return result(name, back, others, notes);
     }
 
-    /** Describes the current holder of a name; fails with "not found" if there is none. */
+    /** Describes the existing topic or consumer group with the given name. Fails with "not found" if there is none. */
     private CurrentNameHolder describe(AdminClient admin, Group where, String taken) {
         if (kind == Kind.GROUP) {
 
@@ -165,9 +168,9 @@ public record UndoDeletion(
     }
 
     /**
-     * Rejects a repeated {@code undelete --replace}, which would reverse the first one. Without {@code --id}, the
-     * command restores the latest deletion, and that is now the resource that the first command replaced. A repetition
-     * is detected because the resource that has the name now is older than that deletion.
+     * Rejects running {@code undelete --replace} a second time. The first run restored A and deleted B, so a second run
+     * would restore B and delete A again. This case is detected because A, which has the name now, is older than the
+     * latest deletion.
      *
      * @param deleted all deletions of the name, newest first
      */
@@ -186,7 +189,10 @@ public record UndoDeletion(
         }
     }
 
-    /** IDs are comparable only within one broker group. */
+    /**
+     * Returns whether the existing topic or consumer group predates the deleted one of the same name. Compares their
+     * IDs if both are in the same broker group, and also compares timestamps.
+     */
     private static boolean isOlder(GroupResult<CurrentNameHolder> holder, DeletedResource deleted) {
         CurrentNameHolder current = holder.answer();
         boolean sameBrokerGroup = holder.group().name().equals(deleted.where().name());
@@ -197,8 +203,8 @@ public record UndoDeletion(
     }
 
     /**
-     * Deletes the resources with the same name in other broker groups. Queries again, because a client may have created
-     * one meanwhile.
+     * Deletes the topic or consumer group with this name in the given broker groups, which took no part in the restore.
+     * Looks the name up afresh, because a client may have auto-created it in the meantime.
      */
     private void deleteOthers(AdminClient admin, BrokerGroupFanOut each, List<Group> groups, String name) {
         List<Group> safe = new ArrayList<>();
@@ -241,8 +247,9 @@ public record UndoDeletion(
     }
 
     /**
-     * Tells the user about broker groups in which the resource stays deleted. Deletions are matched across broker
-     * groups by time, so one that completed late or under a wrong clock is not restored with the others.
+     * Tells the user about broker groups in which the topic or consumer group was not restored. Broker groups are
+     * restored together only if their deletion times are close. A delayed deletion or a wrong clock can therefore leave
+     * one out.
      */
     private void sayWhatStaysDeleted(BrokerGroupFanOut each, List<DeletedResource> all, List<Group> elsewhere) {
         String where = all.stream()
@@ -264,8 +271,8 @@ public record UndoDeletion(
     }
 
     /**
-     * Prints the command that completes a partial restore. Repeating the original command would treat the restored
-     * parts as name conflicts.
+     * Prints a command that finishes the restore in the broker groups where it failed. The original command cannot
+     * simply be repeated, because it would find the name taken in the broker groups where it succeeded.
      */
     private void sayHowToFinish(BrokerGroupFanOut each, String left) {
         String options = "--replace --broker-group " + left + asOption();

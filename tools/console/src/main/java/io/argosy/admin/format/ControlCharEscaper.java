@@ -16,7 +16,10 @@ public final class ControlCharEscaper extends FilterWriter {
         super(out);
     }
 
-    /** Wraps a terminal. Line ends and tabs pass unchanged, because they lay out the results. */
+    /**
+     * Returns a writer that escapes control characters before they reach the terminal. Line feeds and tabs pass
+     * unchanged, because the output's layout needs them.
+     */
     public static PrintWriter escaping(PrintWriter out) {
         return new PrintWriter(new ControlCharEscaper(out));
     }

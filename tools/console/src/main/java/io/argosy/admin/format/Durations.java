@@ -29,7 +29,10 @@ public final class Durations {
                 });
     }
 
-    /** Formats a duration approximately, in the largest unit of which it has at least two. */
+    /**
+     * Formats a duration rounded down to one unit, such as "90m" or "3h". Switches to a larger unit once the value is
+     * at least 2 in that unit.
+     */
     public static String about(Duration duration) {
         if (duration.compareTo(Duration.ofMinutes(2)) < 0) {
             return duration.toSeconds() + "s";
@@ -44,7 +47,10 @@ public final class Durations {
         return format(duration.toMillis());
     }
 
-    /** Returns the shortest exact form. */
+    /**
+     * Formats a duration without rounding, in the largest unit up to hours that divides it evenly, such as "90s" or
+     * "2h".
+     */
     public static String format(long millis) {
         if (millis % 1000 != 0) {
             return millis + "ms";

@@ -54,7 +54,10 @@ public final class OutputFields<T> {
         return json(name, item -> Optional.of(value.apply(item)).filter(text -> !text.isEmpty()));
     }
 
-    /** Adds all JSON fields that another definition has for a part of the item. */
+    /**
+     * Reuses the JSON fields of another definition. Their values are taken from the nested object that {@code part}
+     * extracts from each item.
+     */
     public <P> OutputFields<T> json(Function<T, P> part, OutputFields<P> others) {
         others.fields.forEach(field -> json(field.name, part.andThen(field.value)));
         return this;
@@ -78,7 +81,10 @@ public final class OutputFields<T> {
                 .addAll(items.stream().map(this::json).toList());
     }
 
-    /** Returns the cells of each row. Control characters are escaped, because clients choose some values. */
+    /**
+     * Returns the table cells of each item. Control characters are escaped, because some values come from untrusted
+     * clients.
+     */
     public List<List<String>> cells(List<T> items) {
         List<Column<T>> shown = shown();
         return items.stream()

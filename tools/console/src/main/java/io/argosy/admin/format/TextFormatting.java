@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.FormatMethod;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Formats numbers, time spans and names for the sentences of commands and health issues. */
+/** Formats numbers, time spans and names for use in command output and in descriptions of health issues. */
 public final class TextFormatting {
 
     private TextFormatting() {}
@@ -14,7 +14,7 @@ public final class TextFormatting {
         return number(value) + " " + thing + (value == 1 ? "" : "s");
     }
 
-    /** Formats the same way in every locale. */
+    /** Like {@code String.format}, but independent of the user's locale. */
     @FormatMethod
     public static String format(String format, @Nullable Object... values) {
         return String.format(Locale.ROOT, format, values);

@@ -40,7 +40,10 @@ public final class TextTable {
 
     private final int columnsMax;
     private final List<Column> columns = new ArrayList<>();
-    /** The column that is printed on its own line below each row if the table is too wide. */
+    /**
+     * The column whose long value, such as an ID, is printed on a separate line below each row because the table is too
+     * wide. Empty if no column is treated this way.
+     */
     private Optional<Column> below = Optional.empty();
 
     private TextTable(List<Heading> headings, List<List<String>> rows, int columnsMax) {
@@ -103,7 +106,10 @@ public final class TextTable {
         return columns.stream().mapToInt(width).sum() + GAP.length() * (columns.size() - 1);
     }
 
-    /** Shrinks the widest text column repeatedly until the table fits. The terminal wraps any remaining excess. */
+    /**
+     * Narrows the widest wrappable column by one character at a time until the table fits the terminal. Gives up once
+     * all such columns are at their minimum width.
+     */
     private void narrowTexts() {
         for (int total = total(Column::width); total > columnsMax; total--) {
             Optional<Column> widest = columns.stream()

@@ -37,8 +37,8 @@ public final class TimeArgumentParser {
     }
 
     /**
-     * Parses a local date or time. The date may be omitted for today and the year for this year, as the console
-     * displays times.
+     * Parses a date or time in the local time zone. The date defaults to today and the year to the current year, so
+     * that times copied from the web console are accepted.
      */
     private static Optional<Instant> local(String text, LocalDate today, ZoneId zone) {
         String whole = text.replaceFirst("^\\d\\d:", today + "T$0")

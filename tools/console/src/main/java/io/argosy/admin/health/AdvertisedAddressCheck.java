@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks that the client addresses that replicas advertise are reachable from this machine. A server cannot check this
- * itself: behind container or cloud networking, it looks healthy while clients cannot connect.
+ * Checks that this machine can connect to the address that each replica advertises to clients. A broker cannot check
+ * this itself: behind container or cloud networking, it may look healthy while clients cannot connect.
  */
 public final class AdvertisedAddressCheck {
 
@@ -23,8 +23,8 @@ public final class AdvertisedAddressCheck {
     }
 
     /**
-     * Returns whether the replica should be accepting clients. A leaderless or lagging replica may close its port,
-     * which is reported as another issue.
+     * Returns whether the replica is expected to accept client connections. A replica that has no leader or is catching
+     * up may close its client port, and a different health check reports that.
      */
     private static boolean takesClients(ObservedReplica each, List<ObservedReplica> seen) {
         return each.group().leaderId().isPresent()

@@ -22,14 +22,15 @@ import java.util.stream.Collectors;
  * The statistics of a consumer group, aggregated over all broker groups.
  *
  * @param known whether all broker groups reported statistics
- * @param counters the cumulative counters by broker group and topic; empty unless {@code known}
- * @param unread the lag in all topics
- * @param wanted the lag without {@code leftTopics}
+ * @param counters the cumulative message counts by broker group and topic; empty unless {@code known}
+ * @param unread the backlog in all topics
+ * @param wanted the backlog in the topics that are not in {@code leftTopics}
  * @param leftTopics the topics with lag to which no connected consumer subscribes; empty if there are no consumers
- * @param allFail the topics in which the group backs off because all deliveries fail; empty if there are no consumers
+ * @param allFail the topics whose delivery is throttled because every delivery fails; empty if there are no consumers
  * @param failing the number of messages being retried, by topic
- * @param withoutFilter the number of waiting messages in each topic that has a filter whose consumers are offline
- * @param conflicts the setup mistakes of its remoting consumers
+ * @param withoutFilter the number of undelivered messages in each topic where some filter is used only by offline
+ *     consumers
+ * @param conflicts the conflicting subscriptions or client IDs among consumers that use RocketMQ's remoting protocol
  */
 public record AggregatedGroupStats(
         boolean known,
@@ -45,14 +46,18 @@ public record AggregatedGroupStats(
         List<RefusedFilter> refusedFilters,
         List<MemberConflict> conflicts) {
 
-    /** The minimum age at which a message counts as waiting. Younger messages are probably about to be delivered. */
+    /**
+     * Messages are reported as waiting for an offline consumer only once the oldest is this many seconds old. Younger
+     * messages are probably about to be delivered.
+     */
     private static final double WAITING_SECONDS = 2;
 
     /**
-     * Cumulative message counts. Rates are computed from two samples.
+     * The cumulative message counts of a consumer group in one topic. The difference between two samples gives the
+     * consumption and arrival rates.
      *
-     * @param topic the topic, or empty for all topics with older brokers
-     * @param taken the total number of messages that the group has consumed
+     * @param topic the topic, or an empty string if an older broker reports only the total of all topics
+     * @param taken the total number of messages that the consumer group has consumed
      * @param arrived the total number of messages that have arrived
      */
     public record MessageCounts(String topic, long taken, long arrived) {
@@ -67,13 +72,16 @@ public record AggregatedGroupStats(
     }
 
     /**
-     * A period in which all deliveries from a topic fail.
+     * A period in which every delivery from a topic to a consumer group fails, so that the broker throttles delivery.
      *
      * @param refused true if the last delivery was negatively acknowledged, false if it timed out
      */
     public record FailureBackoff(Instant since, boolean refused) {
 
-        /** Returns the earliest failure period. Each broker group detects its own. */
+        /**
+         * Returns the earliest of the periods of failing deliveries that the broker groups report for a topic, or empty
+         * if none reports one.
+         */
         public static Optional<FailureBackoff> of(List<TopicLag> parts) {
             return parts.stream()
                     .flatMap(part -> part
@@ -109,7 +117,7 @@ public record AggregatedGroupStats(
         return of(rows, true);
     }
 
-    /** Returns the sum as if the consumer group read only this topic. */
+    /** Aggregates a consumer group's statistics over all broker groups, counting only the given topic. */
     public static AggregatedGroupStats inTopic(List<GroupStatsSample> rows, String topic) {
         List<GroupStatsSample> reading = rows.stream()
                 .filter(row -> row.group().figures().isEmpty()
@@ -121,12 +129,13 @@ public record AggregatedGroupStats(
     }
 
     /**
-     * Aggregates the samples.
+     * Aggregates a consumer group's statistics over all broker groups.
      *
-     * @param exact false if the rows also count messages that should be excluded
+     * @param exact false if the samples include messages of unwanted topics, which marks the result as not known
      */
     private static AggregatedGroupStats of(List<GroupStatsSample> rows, boolean exact) {
-        // Take the maximum, because one client may read from several broker groups.
+        // Use the largest client count of any broker group instead of the sum, because one client may read from
+        // several.
         int clients =
                 rows.stream().mapToInt(row -> row.figures().getClients()).max().orElse(0);
         Map<String, Backlog> left = new LinkedHashMap<>();
@@ -155,7 +164,7 @@ public record AggregatedGroupStats(
                 withoutFilter.put(topic, unread.lag - unread.inFlight);
             }
         });
-        // Older brokers report only the total.
+        // Older brokers report no per-topic statistics, so use their total over all topics.
         rows.stream().filter(row -> row.byTopic().isEmpty()).forEach(row -> wanted.add(row.total()));
         boolean known = exact
                 && !rows.isEmpty()
@@ -177,7 +186,10 @@ public record AggregatedGroupStats(
                 distinctConflicts(all(rows, GroupFigures::getConflictsList)));
     }
 
-    /** Each broker group reports the same conflict, but with its own addresses if the conflict is about a client ID. */
+    /**
+     * Removes duplicates from the consumer conflicts that several broker groups report. Addresses are ignored in the
+     * comparison, because each broker group sees different addresses for the same two consumers.
+     */
     public static List<MemberConflict> distinctConflicts(List<MemberConflict> conflicts) {
         Map<List<?>, MemberConflict> once = new LinkedHashMap<>();
         for (MemberConflict each : conflicts) {
@@ -203,7 +215,10 @@ public record AggregatedGroupStats(
         return counters;
     }
 
-    /** Returns the rows of each consumer group, without the internal redrive groups. */
+    /**
+     * Groups the samples by consumer group name. Leaves out the internal consumer groups that track dead-letter
+     * redrives.
+     */
     public static Map<String, List<GroupStatsSample>> consuming(List<GroupStatsSample> rows) {
         Map<String, List<GroupStatsSample>> groups = groupBy(rows, GroupStatsSample::name);
         groups.keySet().removeIf(name -> name.startsWith(ResourceNames.REDRIVE_PREFIX));

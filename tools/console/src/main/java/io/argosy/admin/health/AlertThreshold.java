@@ -11,20 +11,26 @@ public enum AlertThreshold {
     REQUEST_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
     ANSWER_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
     /**
-     * The fraction of a broker's working memory that one kind of use may take before the alert fires. The broker caps
-     * each kind of use at half of that memory.
+     * The fraction of a broker's working memory that may be used for any one purpose before the alert fires. The broker
+     * itself caps each purpose at one half.
      */
     HELD_MEMORY_USE_SHARE(0.45, "ArgosyHeldMemoryFull"),
     HELD_MEMORY_SHARE(0.9, "ArgosyHeldMemoryFull"),
-    /** The minimum fraction of free disk space. */
+    /** The fraction of free disk space below which a disk is reported as nearly full. */
     DISK_FREE_SHARE(0.15, "ArgosyDiskNearlyFull"),
-    /** The maximum number of leader changes in ten minutes. A rolling restart of three replicas stays within it. */
+    /**
+     * More leader changes than this within ten minutes are reported as a problem. A rolling restart of three replicas
+     * does not exceed it.
+     */
     LEADER_CHANGES(3, "ArgosyLeaderChangesOften"),
     REPLICA_LAG_SECONDS(10, "ArgosyReplicaLags"),
     /** The clock skew, in seconds, beyond which replicas treat a clock as wrong. */
     CLOCK_SECONDS(5, "ArgosyClockWrong"),
     OVERDUE_SECONDS(60, "ArgosyDelayedMessagesLate"),
-    /** The lag age at which the alert fires; the health checks report lag much earlier. {@code --late} overrides it. */
+    /**
+     * The age in seconds of a consumer group's oldest unread message at which the Prometheus alert fires. The
+     * {@code --late} option overrides it. The built-in health checks report lag much earlier.
+     */
     GROUP_LAG_SECONDS(900, "ArgosyConsumerGroupLags", "ArgosyConsumerGroupSoonLate");
 
     private final double value;

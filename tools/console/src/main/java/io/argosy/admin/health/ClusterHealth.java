@@ -78,7 +78,7 @@ public record ClusterHealth(List<HealthIssue> troubles) {
     }
 
     /**
-     * Adds one issue per line.
+     * Adds a health issue of the given kind for each description.
      *
      * @param lines the descriptions, each of which names the affected servers
      */
@@ -311,7 +311,7 @@ public record ClusterHealth(List<HealthIssue> troubles) {
     }
 
     /**
-     * Returns the shutdown reason that the replica sent to its peers.
+     * Returns why a replica shut itself down, if it told its peers before it stopped.
      *
      * @param answers the statuses of the other replicas in its broker group
      */
@@ -336,8 +336,8 @@ public record ClusterHealth(List<HealthIssue> troubles) {
     }
 
     /**
-     * Describes a missing leader. The replicas' own reports take precedence, because name servers learn of a lost
-     * leader late.
+     * Returns a description of the problem if the broker group has no leader. Trusts the replicas' own reports over the
+     * name servers, which learn of a lost leader late.
      */
     private static Optional<String> leaderless(Group group, List<ObservedReplica> seen) {
         List<DescribeReplicaResponse> answers = ObservedReplica.answers(group, seen);
@@ -358,7 +358,7 @@ public record ClusterHealth(List<HealthIssue> troubles) {
                 + " bytes";
     }
 
-    /** Returns the comma-separated names of the servers whose value matches. */
+    /** Returns the comma-separated names of the servers whose value in the map satisfies the predicate. */
     static <T> String serverNames(Map<String, T> servers, Predicate<T> which) {
         return servers.entrySet().stream()
                 .filter(server -> which.test(server.getValue()))

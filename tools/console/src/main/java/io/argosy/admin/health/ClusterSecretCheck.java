@@ -19,7 +19,7 @@ public final class ClusterSecretCheck {
     public static final String CORRECT =
             ": correct the file named by its 'secretFile' setting. The server reloads the file within" + " seconds";
 
-    /** The identifiers of the secrets that each server reports, newest last. */
+    /** Maps each server's name to the identifiers of the cluster secrets that it accepts, newest last. */
     private final Map<String, List<ByteString>> servers = new TreeMap<>();
 
     /** The name servers that reject a replica's secret. */
@@ -51,7 +51,8 @@ public final class ClusterSecretCheck {
     }
 
     static boolean rejects(NameServerInfo server) {
-        // The detail begins with the gRPC status of the registration that failed.
+        // A name server's detail text starts with the gRPC status code of the replica's failed attempt to register with
+        // it.
         return server.getState().equals("UNREACHABLE")
                 && server.getDetail().startsWith("UNAUTHENTICATED")
                 && PeerCertificateError.problem(server.getDetail()).isEmpty();

@@ -5,7 +5,10 @@ import io.argosy.admin.format.JsonDocuments;
 import io.argosy.proto.v1.MemberConflict;
 import java.util.Optional;
 
-/** Describes the setup mistakes that brokers report for the remoting consumers of a consumer group. */
+/**
+ * Turns conflicts between the consumers of one consumer group, such as different subscriptions or a shared client ID,
+ * into health issues. Brokers report such conflicts for clients of RocketMQ's remoting protocol.
+ */
 public final class ConsumerConflictIssues {
 
     private static final String ALIGN = "Give all consumers of the group the same subscriptions, or use a separate"
@@ -13,7 +16,10 @@ public final class ConsumerConflictIssues {
 
     private ConsumerConflictIssues() {}
 
-    /** Returns nothing for a kind of conflict that only a newer broker knows. */
+    /**
+     * Returns the health issue for a conflict between two consumers. Returns empty if the conflict is of an unknown
+     * kind, which a newer broker may report.
+     */
     public static Optional<HealthIssue> of(String group, MemberConflict conflict) {
         String topic = conflict.getTopic();
         String client = conflict.getClientId();

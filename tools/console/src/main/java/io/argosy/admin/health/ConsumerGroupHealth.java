@@ -12,7 +12,7 @@ public enum ConsumerGroupHealth {
     /** The group keeps up: only recent and in-flight messages are unacknowledged. */
     KEEPS,
     PAUSED,
-    /** All deliveries from a topic fail, so the group is backing off. */
+    /** Every delivery from one of the consumer group's topics fails, so the broker has throttled delivery. */
     ALL_FAIL,
     /** The group has lag, and no consumer is connected. */
     NO_CONSUMER,
@@ -30,26 +30,35 @@ public enum ConsumerGroupHealth {
     CONFLICT,
     /** The group keeps up, except for failed messages that are being retried. */
     FAILING,
-    /** The group keeps up, except for messages that match a filter whose consumers are offline. */
+    /**
+     * The consumer group keeps up, except for messages that wait for offline consumers because only their filter
+     * matches them.
+     */
     ABSENT_FILTER,
     /** The group keeps up, except in a topic to which its consumers no longer subscribe. */
     LEFT_TOPIC;
 
     private static final double LATE_SECONDS = 10;
 
-    /** The age up to which messages that are being processed do not count as lag. */
+    /**
+     * Unacknowledged messages that consumers are still processing count as lag only once the oldest is this many
+     * seconds old.
+     */
     private static final double IN_WORK_SECONDS = 300;
 
     /**
-     * The number of messages that one consumer is assumed to process concurrently. Push consumers prefetch hundreds
-     * more, which only wait.
+     * The most messages that one consumer is assumed to process at the same time. A push consumer may hold hundreds
+     * more, but those are only prefetched.
      */
     static final int IN_WORK_MAX = 32;
 
     /** The time without an acknowledgement after which the group counts as stalled. */
     private static final double STALL_SECONDS = 55;
 
-    /** Rates count as equal if they differ by less than this fraction of the arrival rate. */
+    /**
+     * The consumption rate and the arrival rate count as equal if they differ by less than this fraction of the arrival
+     * rate.
+     */
     private static final double EQUAL_SHARE = 0.02;
 
     private static final double EQUAL_LEAST = 0.1;
@@ -85,7 +94,8 @@ public enum ConsumerGroupHealth {
     }
 
     /**
-     * Returns whether all unacknowledged messages may be in processing, and will finish in time at the current rate.
+     * Returns whether the consumer group's lag may consist only of messages that are being processed. They must all be
+     * in flight, and the current rate must finish them within {@link #IN_WORK_SECONDS}.
      */
     private static boolean isProcessing(GroupMeasurements facts) {
         Backlog wanted = facts.seen().wanted();
@@ -113,7 +123,7 @@ public enum ConsumerGroupHealth {
         return seen.leftTopics().isEmpty() ? KEEPS : LEFT_TOPIC;
     }
 
-    /** Returns whether some or all messages are delayed, in a state that is not critical. */
+    /** Returns whether this state is only a warning: some or all messages are delayed, but not critically. */
     public boolean isLate() {
         return this == LATE || this == SHRINKS || this == FAILING || this == ABSENT_FILTER || this == LEFT_TOPIC;
     }

@@ -28,9 +28,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The rules that detect health issues of consumer groups and their dead-letter queues. Each rule uses only what was
- * measured: one sample shows lag and failures, two samples show whether the group catches up, and the group's
- * description identifies the message or filter at fault.
+ * The rules that detect health issues of consumer groups and their dead-letter queues. The level of detail depends on
+ * the available data. One sample of statistics shows lag and failures, and a second sample shows whether the consumer
+ * group catches up. A full description of the consumer group also identifies the message or filter at fault.
  */
 public final class ConsumerGroupHealthRules {
 
@@ -83,7 +83,8 @@ public final class ConsumerGroupHealthRules {
         List<HealthIssue> issues = new ArrayList<>();
         ofState().ifPresent(issues::add);
         seen.allFail().forEach((topic, waits) -> issues.add(allFail(topic, waits)));
-        // Older brokers report rejected filters only in the description.
+        // Also take rejected filters from the consumer group's description, because older brokers omit them from its
+        // statistics.
         Stream.concat(seen.refusedFilters().stream(), described(DescribeGroupResponse::getRefusedFiltersList))
                 .map(this::rejected)
                 .distinct()
@@ -117,7 +118,10 @@ public final class ConsumerGroupHealthRules {
         return facts.described().map(list).orElse(List.of()).stream();
     }
 
-    /** Returns the retried messages, except in topics where all deliveries fail, which is reported as one issue. */
+    /**
+     * Returns the items about retried messages from the consumer group's description. Leaves out topics in which every
+     * delivery fails, because each of those is reported as a single issue.
+     */
     private <T> Stream<T> retrying(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
         return described(list).filter(each -> !seen.allFail().containsKey(topic.apply(each)));
     }
@@ -333,7 +337,10 @@ public final class ConsumerGroupHealthRules {
                         .put("more", more));
     }
 
-    /** Builds the issue for failing messages when only their count is known. */
+    /**
+     * Builds the issue for messages that are being retried. Used when only their number is known, not which messages
+     * they are.
+     */
     private HealthIssue failing(String topic, long messages) {
         return issue(
                 HealthIssueKind.FAILING,
@@ -368,7 +375,10 @@ public final class ConsumerGroupHealthRules {
                         .put("until", until(message)));
     }
 
-    /** Builds the issue for a filter without consumers when the number of matching messages is not known. */
+    /**
+     * Builds the issue for a message filter that only offline consumers use. Used when the topic's backlog is known,
+     * but not how many of those messages match the filter.
+     */
     private HealthIssue absent(String topic, long messages) {
         return issue(
                 HealthIssueKind.ABSENT_FILTER,

@@ -28,7 +28,7 @@ public record GroupMeasurements(
         List<DisconnectedConsumer> left,
         Optional<DescribeGroupResponse> described) {
 
-    /** The forecast horizon. Current rates cannot predict further ahead. */
+    /** The furthest into the future that lag is predicted, because current rates say little about later times. */
     private static final double FORECAST_SECONDS = 24 * 3600;
 
     /**
@@ -48,12 +48,15 @@ public record GroupMeasurements(
                 name, seen, OptionalDouble.empty(), OptionalDouble.empty(), 0, List.of(), Optional.empty());
     }
 
-    /** The consumption and arrival rates derived from a {@link AggregatedGroupStats.MessageCounts}. */
+    /**
+     * A consumer group's consumption rate ({@code taking}) and the arrival rate in one topic, in messages per second,
+     * measured over {@code seconds}.
+     */
     public record TopicRates(String topic, OptionalDouble taking, OptionalDouble arriving, double seconds) {}
 
     /**
-     * Computes the rates between two samples. An offset rewind counts as no consumption, and a newly subscribed topic
-     * has no rates yet.
+     * Computes a consumer group's consumption and arrival rates from two samples. If its offsets were rewound in
+     * between, the consumption rate is 0. A topic that is missing from the first sample has no rates.
      */
     public static GroupMeasurements between(
             String name, AggregatedGroupStats before, AggregatedGroupStats now, double seconds) {
@@ -71,7 +74,10 @@ public record GroupMeasurements(
         return of(name, now).measured(speeds);
     }
 
-    /** Returns a copy with the summed rates, excluding topics that the group no longer reads. */
+    /**
+     * Returns a copy whose consumption and arrival rates are the sums of the given per-topic rates. Topics to which the
+     * consumer group no longer subscribes are left out.
+     */
     public GroupMeasurements measured(List<TopicRates> speeds) {
         List<TopicRates> read = speeds.stream()
                 .filter(speed -> !seen.leftTopics().containsKey(speed.topic))
@@ -98,7 +104,10 @@ public record GroupMeasurements(
     /** A consumer and the number of unacknowledged messages that it holds. */
     record BacklogHolder(String clientId, long messages) {}
 
-    /** Returns the consumer that holds more than half of the lag, if that is more than it can process at once. */
+    /**
+     * Returns the consumer that has received, but not acknowledged, more than half of the consumer group's backlog.
+     * Returns empty if there is none, or if it has few enough messages to be processing them all.
+     */
     Optional<BacklogHolder> backlogHolder() {
         long threshold = Math.max(ConsumerGroupHealth.IN_WORK_MAX, seen.wanted().lag() / 2);
         return described.stream()
@@ -120,8 +129,9 @@ public record GroupMeasurements(
     }
 
     /**
-     * Returns the time until the oldest unread message reaches the age limit at the current rates, or 0 if it has.
-     * Empty if that time is unknown or over a day, or if the group is paused or backing off.
+     * Predicts in how many seconds the consumer group's oldest unread message will be {@code limitSeconds} old, at the
+     * current rates. Returns 0 if it already is. Returns empty if the time is unknown or over a day, or if the consumer
+     * group is paused or all its deliveries fail.
      */
     public OptionalDouble lateInSeconds(double limitSeconds) {
         ConsumerGroupHealth state = state();
@@ -144,8 +154,8 @@ public record GroupMeasurements(
             return 0;
         }
         AggregatedGroupStats.Backlog wanted = seen.wanted();
-        // Detect a failing message that newer messages overtake: the lag is then much smaller than the number of
-        // messages that arrived after it.
+        // Detect an old message that keeps failing while newer ones are consumed. The sign is a lag far below the
+        // number of messages that have arrived since the oldest unread one.
         boolean isPassed = !seen.failing().isEmpty() && wanted.lag() < wanted.seconds() * arriving.getAsDouble() / 2;
         if (isPassed || (wanted.lag() > 0 && taking.getAsDouble() == 0)) {
             return 1;

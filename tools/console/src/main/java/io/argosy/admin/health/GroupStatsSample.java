@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A sample of a consumer group in one broker group.
+ * The statistics of a consumer group in one broker group, at one point in time.
  *
- * @param rate measured since the previous sample; empty if there was none
+ * @param rate the consumption and arrival rates since the previous sample; empty if there was none
  */
 public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<Rate> rate) {
 
@@ -29,7 +29,10 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
      * @param seconds the age of the oldest unread message; 0 if there is none
      */
     public record TopicLag(GroupTopicFigures figures, double seconds) {
-        /** Returns the time since which all deliveries have failed; empty unless the consumer group backs off. */
+        /**
+         * Returns the time since which every delivery from this topic has failed. Returns empty unless the broker has
+         * throttled delivery for that reason.
+         */
         public Optional<Instant> allFailSince() {
             return Optional.of(figures.getAllFailSinceMillis())
                     .filter(millis -> millis > 0)
@@ -81,7 +84,10 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
         return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(Math.max(0, group.atMillis() - millis)));
     }
 
-    /** Returns the row as if the consumer group read only this topic, as far as the broker reports topics separately. */
+    /**
+     * Returns a copy of this sample that covers only the given topic. If the broker does not report per-topic
+     * statistics, the counts remain the totals of all topics.
+     */
     GroupStatsSample narrowedTo(String topic) {
         if (group.figures().isEmpty()) {
             return this;

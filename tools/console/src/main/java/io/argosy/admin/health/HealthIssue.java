@@ -19,14 +19,17 @@ import java.util.Map;
  */
 public record HealthIssue(HealthIssueKind kind, String thing, String what, String next, ObjectNode figures) {
 
-    /** The maximum number of consumer group issues shown per kind, so that one kind cannot hide the others. */
+    /**
+     * The most issues of one kind that are shown for consumer groups, so that many issues of one kind cannot crowd out
+     * the other kinds.
+     */
     private static final int SHOWN_MAX = 5;
 
     public HealthIssue(HealthIssueKind kind, String thing, String what) {
         this(kind, thing, what, "", JsonDocuments.object());
     }
 
-    /** Returns a copy with an additional named value. */
+    /** Returns a copy of this issue with one more number in its machine-readable details ({@code figures}). */
     public HealthIssue with(String figure, double value) {
         return new HealthIssue(kind, thing, what, next, figures.deepCopy().put(figure, value));
     }
@@ -36,7 +39,10 @@ public record HealthIssue(HealthIssueKind kind, String thing, String what, Strin
         return issues.stream().sorted(Comparator.comparing(HealthIssue::kind)).toList();
     }
 
-    /** Returns the issues with only the first few consumer group issues of each kind. */
+    /**
+     * Shortens a list of issues for display. Of the issues about consumer groups, keeps only the first few of each
+     * kind. All other issues are kept.
+     */
     public static List<HealthIssue> shown(List<HealthIssue> issues) {
         Map<HealthIssueKind, Integer> counts = new EnumMap<>(HealthIssueKind.class);
         List<HealthIssue> shown = new ArrayList<>();

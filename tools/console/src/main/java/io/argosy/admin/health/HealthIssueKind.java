@@ -104,8 +104,9 @@ public enum HealthIssueKind {
     }
 
     /**
-     * Whether an issue makes {@code argosy cluster status} fail. A new kind of issue must use {@code NOTES}, because
-     * existing scripts wait for exit code 0.
+     * Whether an issue makes {@code argosy cluster status} exit with an error ({@code FAILS}) or is only printed
+     * ({@code NOTES}). New kinds of issue must use {@code NOTES}, so that they do not break scripts that wait for exit
+     * code 0.
      */
     private enum ExitCodeEffect {
         FAILS,
@@ -144,7 +145,7 @@ public enum HealthIssueKind {
         return alerts;
     }
 
-    /** Returns the lower-case name of a level or page, as used in JSON and URLs. */
+    /** Returns the lower-case name of a severity or console page, as used in JSON and URLs. */
     public static String word(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
     }

@@ -27,8 +27,8 @@ public final class NoLeaderDiagnosis {
     }
 
     /**
-     * Returns the leader's status, or else the status with the highest commit index. An arbitrary replica may be
-     * partitioned, or be empty and know no members.
+     * Picks the most reliable of the replicas' statuses: the leader's, or else the one with the highest commit index.
+     * Any other replica may be out of date, or may have no data and know no members.
      */
     public static Optional<DescribeReplicaResponse> mostCurrent(List<DescribeReplicaResponse> answers) {
         return answers.stream()

@@ -35,8 +35,8 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
     }
 
     /**
-     * Returns the leader's ID. The replicas' own reports take precedence, because name servers learn of a lost leader
-     * late.
+     * Returns the ID of the broker group's leader. Trusts the replicas' own reports over the name servers, which learn
+     * of a lost leader late.
      */
     public static Optional<Integer> leaderId(Group group, List<ObservedReplica> all) {
         List<DescribeReplicaResponse> answers = answers(group, all).stream()
@@ -72,8 +72,8 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
     }
 
     /**
-     * Returns whether the replica is unreachable both from here and from its leader (or, without a leader, the name
-     * server). Otherwise the fault may be in this machine's network.
+     * Returns whether the replica is really down, as opposed to unreachable only from this machine. The leader must
+     * have lost contact with it too, or the name server if there is no leader.
      */
     boolean isDown(List<ObservedReplica> all) {
         return own.isEmpty()
@@ -95,8 +95,8 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
     }
 
     /**
-     * Returns whether the replica's store differs from the one registered for its ID, because its directory was emptied
-     * or its disk replaced.
+     * Returns whether the replica has lost its data, for example because its disk was replaced. This is the case if the
+     * UUID of its data directory differs from the one in the Raft membership.
      */
     boolean lostItsStore(List<ObservedReplica> all) {
         Optional<MemberInfo> member = leaderOf(group, all).flatMap(leader -> member(leader, replica.replicaId()));
@@ -115,7 +115,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
         return leaderId(group, all).filter(id -> id == replica.replicaId()).isPresent() ? "LEADER" : "?";
     }
 
-    /** Returns a member as listed in a replica's status. */
+    /** Looks up the member with the given replica ID in the membership that a replica reported. */
     public static Optional<MemberInfo> member(DescribeReplicaResponse seen, int id) {
         return seen.getMembersList().stream()
                 .filter(member -> member.getReplicaId() == id)

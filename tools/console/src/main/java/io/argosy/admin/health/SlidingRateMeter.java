@@ -20,11 +20,13 @@ public final class SlidingRateMeter {
     public void add(long nowMillis, long one, long other) {
         Sample last = samples.peekLast();
         if (last != null && (one < last.one || other < last.other || nowMillis <= last.millis)) {
-            // Restart the measurement: offsets were rewound, the topic was re-created, or the clock was set back.
+            // A counter or the clock went backward, so discard the old samples. This happens when offsets are rewound,
+            // a topic is re-created or the clock is set back.
             samples.clear();
         }
         samples.addLast(new Sample(nowMillis, one, other));
-        // Drop the oldest sample only if the others still span the window, whatever the sampling interval.
+        // Drop the oldest sample only if the remaining ones still span a full minute. This works for any sampling
+        // interval.
         while (samples.size() > 2 && nowMillis - second().millis >= OVER_MILLIS) {
             samples.removeFirst();
         }

@@ -28,7 +28,7 @@ public final class UnreadRetentionIssues {
         for (DescribeReplicaResponse own : answers) {
             own.getFullTopicsList()
                     .forEach(full -> issues.add(full(full, own.getDiskState().equals("FULL"))));
-            // Each replica counts since its own start, so the largest count is the most complete.
+            // Each replica counts the messages deleted unread only since it last started, so keep the largest count.
             own.getDeletedUnreadList()
                     .forEach(each -> most.merge(
                             each.getGroup() + "/" + each.getTopic(),

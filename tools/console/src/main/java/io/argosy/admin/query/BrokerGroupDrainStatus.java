@@ -31,13 +31,13 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The data and dependencies that prevent the removal of a broker group, collected from its leader and from the other
- * broker groups.
+ * The data and dependencies that still prevent the removal of a broker group, collected from its leader and from the
+ * other broker groups.
  *
  * @param kept the number of stored messages, read or unread
  * @param deleted the deleted topics that could still be restored
- * @param passed the producers whose sends it still forwards, with the age of their last send; these do not prevent the
- *     removal
+ * @param passed the producers that still send to this broker group, which forwards their messages to another one, each
+ *     with the age of its last send; they do not prevent the removal
  */
 public record BrokerGroupDrainStatus(
         String brokerGroup,
@@ -95,8 +95,8 @@ public record BrokerGroupDrainStatus(
             about.setKind(Left.Kind.UNREAD).setCount(topic.getMessages());
             for (String reader : readers.getOrDefault(topic.getName(), Set.of())) {
                 if (topic.getMessages() > 0 && !topic.getReadersList().contains(reader)) {
-                    // Replace the "no consumer group reads it" entry, because a consumer group reads the topic in
-                    // another broker group.
+                    // This consumer group reads the topic in another broker group, so it needs these messages too. List
+                    // them as unread by it, instead of as read by nobody.
                     items.remove(about.clearGroup().build());
                     items.add(about.setGroup(reader).build());
                 }
@@ -115,7 +115,10 @@ public record BrokerGroupDrainStatus(
                 group.name(), own.getLeaving(), items, kept, own.getDeletedTopicsList(), passed(group, admin));
     }
 
-    /** Collects the forwarded producers from all replicas, because each replica forwards sends independently. */
+    /**
+     * Returns the producers that still send to the draining broker group, with the time since each last did. Asks all
+     * replicas, because each knows only the sends that it received.
+     */
     private static SortedMap<String, Duration> passed(Group group, AdminClient admin) {
         SortedMap<String, Duration> passed = new TreeMap<>();
         admin.describeAll(group).stream()
@@ -144,7 +147,10 @@ public record BrokerGroupDrainStatus(
                 + " group is removed. Go and Rust producers switch within 30 s of the removal." + producers);
     }
 
-    /** Describes the data that does not prevent the removal but is deleted by it, if there is any. */
+    /**
+     * Describes the data that would be lost by removing the broker group although it does not block the removal:
+     * consumed messages and restorable topics. Returns empty if there is none.
+     */
     public Optional<String> loss() {
         List<String> lost = new ArrayList<>();
         if (kept > 0) {
@@ -182,12 +188,12 @@ public record BrokerGroupDrainStatus(
                 .map(millis -> Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS));
     }
 
-    /** Describes the remaining items, one per line. */
+    /** Describes everything that still prevents the broker group's removal, one item per line. */
     public String text() {
         return items.stream().map(left -> "  " + text(left)).collect(Collectors.joining(System.lineSeparator()));
     }
 
-    /** Describes one remaining item and how to resolve it. */
+    /** Describes one item that prevents the broker group's removal, and what the operator can do about it. */
     private String text(Left left) {
         String here = " --broker-group " + brokerGroup;
         String topic = "topic " + left.getTopic();

@@ -33,8 +33,8 @@ public record CountDeadLetters(String group)
         implements ClusterQuery.Admin<ListResult<CountDeadLetters.DeadLetterCounts>> {
 
     /**
-     * The maximum number of pages read per consumer group to count repeated failures. A page has up to 1,000 messages
-     * or 4 MiB.
+     * The most pages of a dead-letter queue that are read to count the messages that failed again after a redrive. A
+     * page has up to 1,000 messages or 4 MiB.
      */
     private static final int PAGES_MAX = 10;
 
@@ -104,9 +104,9 @@ public record CountDeadLetters(String group)
             return new DeadLetterCounts(
                     group(topic), where.name(), all, Optional.of(all), Optional.of(RepeatedFailures.NONE));
         }
-        // The lag of the internal consumer group that tracks redrives is the number of messages not yet redriven.
-        // Correct that lag, because the dead-letter topic may have been re-created, or may have grown since it was
-        // counted.
+        // An internal consumer group tracks redrives, so its lag is the number of messages not yet redriven. Cap it at
+        // the total, because the dead-letter topic may have grown since it was counted. If that topic was re-created,
+        // nothing in it has been redriven.
         Optional<Long> waiting = redriven.get()
                 .figures()
                 .map(back -> back.getTopicsList().contains(topic.name()) ? Math.min(all, back.getLag()) : all);
@@ -140,7 +140,7 @@ public record CountDeadLetters(String group)
         return Optional.of(new RepeatedFailures(letters, letters < waiting));
     }
 
-    /** Adds up the rows of each consumer group. */
+    /** Sums the per-broker-group counts into one total for each consumer group. */
     public static List<DeadLetterTotals> sums(List<DeadLetterCounts> rows) {
         return AggregatedGroupStats.groupBy(rows, DeadLetterCounts::group).values().stream()
                 .map(CountDeadLetters::sum)

@@ -23,9 +23,10 @@ public record CountDelayedMessages(Duration per, int count) implements ClusterQu
             .both("MESSAGES", "messages", IntervalCount::messages);
 
     public record Result(List<IntervalCount> lines, long all) implements QueryResult {
-        /** The messages that are due after the last interval. */
+        /** Returns the number of delayed messages that are due after the last of the counted time intervals. */
         public long later() {
-            // Older brokers count recalled messages in the intervals, but not in the total.
+            // The difference can be negative, because older brokers count canceled messages in the intervals but not in
+            // the total.
             return Math.max(
                     0, all - lines.stream().mapToLong(IntervalCount::messages).sum());
         }

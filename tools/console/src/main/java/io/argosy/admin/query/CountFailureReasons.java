@@ -90,7 +90,10 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
             .jsonIfSet("failure", CauseCount::failure)
             .jsonIfSet("failureKind", letters -> letters.cause.failureKind);
 
-    /** Starts reading at the newest messages of each queue, and counts all stored messages. */
+    /**
+     * A start position that selects the newest {@code countMax} messages of each queue. As a side effect, it sums the
+     * number of messages stored in the queues.
+     */
     private static final class NewestMessagesStart implements TopicBrowser.StartPosition {
         private final long countMax;
         private long all;
@@ -123,8 +126,8 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
                     new Origin(cause.topic, letter.messageId()),
                     new CauseCount(cause, failure, 1, letter.storedAt(), letter.storedAt()));
             if (before != null && !letter.properties().containsKey(DeadLetterProperties.REDRIVES)) {
-                // Count the earlier dead-letter copy too. This copy did not come from a redrive, so the message was
-                // sent or consumed twice.
+                // Two dead letters with the same ID normally count once, because the second results from a redrive.
+                // This one does not, so the message was really sent or consumed twice. Count both.
                 counted.accept(before);
             }
             return true;

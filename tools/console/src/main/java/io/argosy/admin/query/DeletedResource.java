@@ -16,7 +16,10 @@ import java.util.Optional;
 /** A deleted topic or consumer group that can still be restored, in one broker group. */
 public record DeletedResource(DeletedInfo info, Group where) {
 
-    /** Deletions in different broker groups within this time are assumed to come from one command. */
+    /**
+     * If the same name was deleted in several broker groups within this time, the deletions are assumed to come from
+     * one command.
+     */
     private static final long ONE_DELETION_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private static final long RESTORABLE_MILLIS = Duration.ofDays(1).toMillis();
@@ -48,8 +51,9 @@ public record DeletedResource(DeletedInfo info, Group where) {
         }
 
         /**
-         * Returns the end of a deletion message, which says how to restore the resource. {@code untilMillis} is 0 for a
-         * permanent deletion.
+         * Returns the text that is appended to a deletion's confirmation, saying how and until when it can be undone.
+         *
+         * @param untilMillis the deadline for restoring the resource, or 0 if the deletion is permanent
          */
         public String restoreHint(String name, long untilMillis) {
             return untilMillis == 0
@@ -87,8 +91,8 @@ public record DeletedResource(DeletedInfo info, Group where) {
     }
 
     /**
-     * Returns this deletion and the matching deletions in other broker groups. IDs differ between broker groups, so two
-     * deletions match if each is the closest in time to the other.
+     * Returns this deletion together with the deletions that the same command made in other broker groups. They share
+     * no ID, so they are matched by time: two deletions match if each is the other's nearest.
      *
      * @param all all deletions with this name
      */

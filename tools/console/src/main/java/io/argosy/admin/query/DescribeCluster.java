@@ -36,7 +36,7 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
     /**
      * The status of all replicas, and the cluster's health issues.
      *
-     * @param lacks why the user sees only replica names and leaders; empty if the user sees everything
+     * @param lacks the permission error that limited the result to replica names and leaders; empty if there was none
      */
     public record Result(ClusterDescription cluster, List<ObservedReplica> seen, ClusterHealth health, String lacks)
             implements QueryResult {

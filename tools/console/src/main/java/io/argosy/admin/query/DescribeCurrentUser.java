@@ -13,12 +13,15 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Returns the user that requests authenticate as. The broker group with the strictest access mode decides, because a
- * new or recovering broker group may not have the users yet.
+ * Asks the cluster which user this client is authenticated as. Uses the response of the broker group with the strictest
+ * access control mode, because a new or recovering broker group may not know the users yet.
  */
 public record DescribeCurrentUser() implements ClusterQuery.Admin<DescribeCurrentUser.Result> {
 
-    /** The response assumed for brokers that predate access control and accept only the cluster secret. */
+    /**
+     * The response that is assumed for a broker too old to have access control. Such a broker accepts only the cluster
+     * secret, so the caller is a superuser.
+     */
     private static final DescribeCallerResponse UNGUARDED =
             DescribeCallerResponse.newBuilder().setSuperuser(true).build();
 

@@ -164,7 +164,10 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             return new TreeSet<>(all(DescribeGroupResponse::getClientIdsList));
         }
 
-        /** Merges the parts of the responses that the health rules read. */
+        /**
+         * Merges the broker groups' responses into one. Includes only the fields that the consumer group health checks
+         * need.
+         */
         public DescribeGroupResponse merged() {
             return DescribeGroupResponse.newBuilder()
                     .addAllFailing(all(DescribeGroupResponse::getFailingList))

@@ -25,10 +25,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A found or received message, prepared for text and JSON output.
+ * A message prepared for text and JSON output.
  *
- * @param offset the queue offset; empty for a pending delayed or transactional message
- * @param due the delivery time of a pending delayed message
+ * @param offset the queue offset; empty for a delayed message that is not due yet, or an uncommitted transactional
+ *     message
+ * @param due the delivery time of a delayed message that is not due yet
  */
 public record DisplayMessage(
         String id,
@@ -91,8 +92,8 @@ public record DisplayMessage(
         }
 
         /**
-         * Returns the trace context. RocketMQ gRPC clients use a system property, and the Argosy client the W3C
-         * {@code traceparent} user property.
+         * Returns the message's distributed tracing context. RocketMQ gRPC clients put it in a system property, and the
+         * Argosy client puts it in the user property {@code traceparent}.
          */
         private static Optional<String> traceParent(Message message) {
             return Optional.of(message.getSystemProperties().getTraceContext())
@@ -202,7 +203,10 @@ public record DisplayMessage(
         return ResourceNames.isDlqTopic(topic);
     }
 
-    /** Returns a key that is equal for a message and its dead-letter and redriven copies. */
+    /**
+     * Returns a key that identifies the original message. Copies made by dead-lettering or redriving the message have
+     * the same key.
+     */
     List<String> original() {
         return List.of(brokerGroup, id, isDeadLetter() ? property(DeadLetterProperties.ORIGIN_TOPIC) : topic);
     }

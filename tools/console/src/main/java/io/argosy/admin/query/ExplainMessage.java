@@ -25,8 +25,8 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
     /** The history of the message, from the broker group that stores it. */
     public record Result(String brokerGroup, ExplainMessageResponse life) implements QueryResult {
         /**
-         * Returns whether the message belongs to a parked (long-open) transaction. False for a partial history, which
-         * may lack the commit.
+         * Returns whether the message belongs to a transaction that has been open for too long, which is called parked.
+         * Returns false if the message's history is incomplete, because the commit may be in the missing part.
          */
         public boolean isParked() {
             return !life.getPartial()
@@ -84,7 +84,8 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
     }
 
     /**
-     * Returns whether the history does not mention the consumer group. A deleted group may still appear in the events.
+     * Returns whether the consumer group is absent from the message's history. Checks the past events as well as the
+     * current states, because a deleted consumer group appears only in the events.
      */
     private boolean lacksGroup(ExplainMessageResponse answer) {
         return answer.getFatesCount() == 0

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Searches the messages of one topic, or all topics for a key.
+ * Searches for messages, either within one topic or, by message key, across all topics.
  *
- * @param filter the request without its time range
- * @param from a time as {@link TimeArgumentParser} parses it, or empty
+ * @param filter the search request without its time range
+ * @param from the start of the time range in a format of {@link TimeArgumentParser}, or empty
  * @param to the exclusive end of the time range, or empty
  */
 public record FindMessages(FindMessagesRequest filter, String from, String to, int limit)
@@ -34,7 +34,7 @@ public record FindMessages(FindMessagesRequest filter, String from, String to, i
                     : new ListResult<>("Message", found.messages(), DisplayMessage.FIELDS);
         }
 
-        /** The number of messages whose state could not be determined in time. */
+        /** Returns the number of found messages whose delivery state could not be looked up before the timeout. */
         public long unknown() {
             return states.orElse(List.of()).stream()
                     .filter(one -> one.outcomes().isEmpty())

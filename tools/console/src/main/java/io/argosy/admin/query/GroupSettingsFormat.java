@@ -22,7 +22,10 @@ public final class GroupSettingsFormat {
             .json("pausedUntil", settings -> paused(settings).map(GroupSettingsFormat::until))
             .json("pauseReason", settings -> paused(settings).map(GroupSettingsInfo::getPauseReason));
 
-    /** Returns the settings if the consumer group is paused now. A pause expires by itself. */
+    /**
+     * Returns the given settings if they say that the consumer group is paused right now. Returns empty if there is no
+     * pause or its end time has passed.
+     */
     public static Optional<GroupSettingsInfo> paused(GroupSettingsInfo settings) {
         return Optional.of(settings).filter(any -> settings.getPausedUntilMillis() > System.currentTimeMillis());
     }

@@ -41,7 +41,10 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             return now.minusMillis(millisAgo).truncatedTo(ChronoUnit.SECONDS);
         }
 
-        /** Returns the value only if the client has disconnected. */
+        /**
+         * Extracts a value from the client's information if the client has disconnected. Returns empty for a connected
+         * client.
+         */
         public <V> Optional<V> left(Function<ClientInfo, V> value) {
             return isConnected() ? Optional.empty() : Optional.of(value.apply(client));
         }
@@ -119,8 +122,8 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
     }
 
     /**
-     * Returns the client's language. Argosy push consumers report ARGOSY, which tells brokers how they process a
-     * response; it is shown as JAVA.
+     * Returns the client's programming language for display. Argosy's own push consumer reports "ARGOSY" so that
+     * brokers can recognize it, and that value is shown as "JAVA".
      */
     private static String language(ClientInfo client) {
         return client.getLanguage().equals("ARGOSY") ? "JAVA" : client.getLanguage();

@@ -42,7 +42,7 @@ public record ListDelayedMessages(String topic, String key, int count)
                 .build();
         List<Row> rows = BrokerGroupFanOut.rows(
                 each.ask(admin, stub -> stub.listTimers(request)), ListTimersResponse::getTimersList, Row::new);
-        // Older brokers ignore the key filter.
+        // Filter by message key here too, because older brokers ignore the key in the request.
         rows.removeIf(row -> !key.isEmpty() && !row.timer.getKeysList().contains(key));
         return new ListResult<>("Timer", rows, FIELDS);
     }

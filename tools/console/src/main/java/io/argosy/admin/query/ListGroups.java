@@ -16,7 +16,7 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Lists the consumer groups, with one row for each broker group that has a consumer group. */
+/** Lists the consumer groups. A consumer group that exists in several broker groups gets one row for each. */
 public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSample>> {
 
     private static final OutputFields<TopicLag> IN_TOPIC = new OutputFields<TopicLag>()
@@ -115,7 +115,10 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
         return row.group().figures().map(figure);
     }
 
-    /** Returns a per-topic value, or empty for older brokers, which do not report it. */
+    /**
+     * Returns {@code figure} if the broker reports detailed per-topic statistics. Returns empty for an older broker,
+     * whose value would be a misleading 0.
+     */
     private static Optional<Long> newer(TopicLag topic, long figure) {
         return topic.figures().hasDone() ? Optional.of(figure) : Optional.empty();
     }

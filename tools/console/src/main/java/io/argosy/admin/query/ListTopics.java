@@ -41,7 +41,10 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             return topic.settings().getWhenFull() == WhenFull.WHEN_FULL_REFUSE ? "refuse" : "delete-oldest";
         }
 
-        /** Returns the value only while a shortened retention period has not taken effect yet. */
+        /**
+         * Extracts a value about the topic's previous retention period. Returns empty unless the retention was
+         * shortened and the change has not taken effect yet.
+         */
         Optional<Long> ifShortened(ToLongFunction<TopicInfo> value) {
             return Optional.of(value.applyAsLong(topic.settings())).filter(millis -> millis != 0);
         }

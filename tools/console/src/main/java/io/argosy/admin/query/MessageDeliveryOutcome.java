@@ -10,14 +10,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The delivery outcome of a message for one consumer group in one topic. A redrive stores another copy in the topic,
- * and each copy has its own delivery state; this record summarizes them.
+ * What happened to a message in one consumer group and topic. Each redrive from the dead-letter queue stores another
+ * copy of the message with its own delivery state, and this record summarizes all copies.
  *
- * @param fate the most relevant delivery state; the newest among equally relevant states
+ * @param fate the delivery state of the most relevant copy, preferring one that is still being delivered
  * @param deadLetters how often the message was dead-lettered
  * @param failure the consumer's error text, if the last attempt failed
- * @param wasDone whether the group acknowledged the message earlier, although its current state differs
- * @param again whether the group has received the message and will receive it again
+ * @param wasDone whether the consumer group acknowledged the message earlier, although its current state differs
+ * @param again whether the consumer group has received the message and will receive it again
  */
 public record MessageDeliveryOutcome(
         MessageFate fate, long deadLetters, String failure, boolean wasDone, boolean again) {
@@ -66,7 +66,8 @@ public record MessageDeliveryOutcome(
                 .reduce((older, newer) -> newer)
                 .map(LifeEvent::getFailure)
                 .orElse("");
-        // After an offset rewind, only the events show the earlier acknowledgement.
+        // Search the message's event history for an acknowledgement too, because an offset rewind erases it from the
+        // current state.
         String topic = fate.getPlace().getTopic();
         boolean done = states.contains(DONE)
                 || steps.stream()

@@ -39,8 +39,8 @@ public final class MessageFinder {
     private static final Pattern ID = Pattern.compile("01[0-9A-Fa-f]{32}");
 
     /**
-     * The minimum page size when searching all topics. Results include dead-letter copies, which do not count toward
-     * the limit.
+     * The minimum number of results to fetch per request when searching all topics. Extra results are needed because
+     * dead-letter copies of a message are fetched too, and then discarded.
      */
     private static final int COPIES_AT_ONCE = 100;
 
@@ -53,7 +53,8 @@ public final class MessageFinder {
     }
 
     /**
-     * Returns the IDs to search for: the ID as typed, then in upper case as most clients write it.
+     * Returns the spellings of a message ID to search for: as the user typed it, and then in upper case, which most
+     * clients use.
      *
      * @throws CommandFailure if the ID is empty, because the search would then match any message
      */
@@ -107,8 +108,8 @@ public final class MessageFinder {
     }
 
     /**
-     * Removes the dead-letter and redriven copies of each message, keeping the earliest copy in its original topic if
-     * that is retained.
+     * Reduces each message and its dead-letter and redriven copies to one result. Prefers the earliest copy outside the
+     * dead-letter queue.
      */
     static List<DisplayMessage> originals(List<DisplayMessage> messages) {
         Comparator<DisplayMessage> best =
@@ -122,7 +123,8 @@ public final class MessageFinder {
         try {
             return admin.ask(group, stub -> stub.findMessages(request));
         } catch (CommandFailure e) {
-            // Convert the error, because "not found" would be ignored as if the broker group had no match.
+            // An older broker responds "not found" to a search without a topic. Throw a different error, because the
+            // caller would treat "not found" as an empty result.
             if (isInAllTopics(request) && e.isMissing()) {
                 throw CommandFailure.unreachable("broker group " + group.name()
                         + " runs an older version that can search only one topic at a time: specify the topic");

@@ -91,7 +91,8 @@ public final class MessageTraceFormat {
     public static String sentence(LifeEvent event) {
         String group = event.getGroup();
         String until = until(event.getUntilMillis());
-        // Every event comes from the committed log, so it is replicated even if the commit time is unknown.
+        // Always say that the message is replicated, even if the commit time is unknown, because all events come from
+        // the committed Raft log.
         String safe = "; replicated to a majority"
                 + (event.hasCommittedMillis() ? " by " + time(event.getCommittedMillis()) : "");
         return switch (event.getWhat()) {

@@ -32,7 +32,10 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
             .json(MessageWithOutcomes::message, DisplayMessage.FIELDS)
             .json("outcomes", found -> found.outcomes.map(MessageDeliveryOutcome.FIELDS::array));
 
-    /** Looks up the outcomes until the timeout, one message at a time because each lookup searches the log. */
+    /**
+     * Looks up what happened to each message in its consumer groups. Handles one message at a time, because each lookup
+     * searches the log. Messages not reached within {@code patience} get no outcomes.
+     */
     public static List<MessageWithOutcomes> of(
             List<DisplayMessage> messages, AdminClient admin, List<Group> asked, Duration patience) {
         long endNanos = System.nanoTime() + patience.toNanos();
@@ -51,7 +54,8 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
             DisplayMessage message, AdminClient admin, Group group) {
         ExplainMessageRequest request =
                 ExplainMessageRequest.newBuilder().setMessageId(message.id()).build();
-        // The message is worth showing even if its broker group does not respond now.
+        // If the broker group is unreachable, show the message without its delivery outcomes instead of failing the
+        // search.
         return CommandFailure.unless(
                         CommandFailure::isUnreachable, () -> admin.ask(group, stub -> stub.explainMessage(request)))
                 .filter(life -> !life.getPartial())

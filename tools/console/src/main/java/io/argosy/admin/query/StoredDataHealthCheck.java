@@ -37,8 +37,8 @@ import java.util.stream.Stream;
 final class StoredDataHealthCheck {
 
     /**
-     * The maximum number of parked transactions, which are those open too long, fetched per broker group. Each costs a
-     * disk read.
+     * The most long-open ("parked") transactions that are fetched from one broker group. The number is limited because
+     * each costs a disk read.
      */
     private static final int PARKED_MAX = 100;
 
@@ -49,7 +49,10 @@ final class StoredDataHealthCheck {
         this.admin = admin;
     }
 
-    /** Collects the issues. Skips unresponsive replicas, which are already reported and would cause long waits. */
+    /**
+     * Returns the health issues of transactions, FIFO topics and, if {@code withGroups} is set, consumer groups. Does
+     * not query replicas that are already known to be unresponsive, to avoid waiting for timeouts.
+     */
     static List<HealthIssue> issues(AdminClient admin, List<ObservedReplica> seen, boolean withGroups) {
         StoredDataHealthCheck look = new StoredDataHealthCheck(admin);
         List<Group> led = seen.stream()
@@ -170,7 +173,10 @@ final class StoredDataHealthCheck {
         issues.addAll(ConsumerGroupHealthRules.of(facts, letters));
     }
 
-    /** Queries all broker groups in parallel, and records an issue for each that fails. */
+    /**
+     * Queries the broker groups in parallel and concatenates their results. If a query fails, records a health issue
+     * instead of throwing.
+     */
     private <T> List<T> ask(List<Group> groups, String what, Function<Group, List<T>> question) {
         List<T> all = new ArrayList<>();
         List<Supplier<List<T>>> answers = ParallelRequests.ask(groups, question);

@@ -43,8 +43,8 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> parts) {
     }
 
     /**
-     * Returns the JSON of the first broker group's settings, with all group names and the total queue count. The shape
-     * is the same for one broker group and for several.
+     * Returns the topic as a single JSON object, however many broker groups host it. The object has the first broker
+     * group's settings, the names of all hosting broker groups, and the total queue count.
      */
     public ObjectNode json() {
         return ListTopics.FIELDS
