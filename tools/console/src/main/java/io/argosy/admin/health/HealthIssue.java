@@ -29,7 +29,7 @@ public record HealthIssue(HealthIssueKind kind, String thing, String what, Strin
         this(kind, thing, what, "", JsonDocuments.object());
     }
 
-    /** Returns a copy of this issue with one more number in its machine-readable details ({@code figures}). */
+    /** Returns a copy of this issue with one more number in its machine-readable details. */
     public HealthIssue with(String figure, double value) {
         return new HealthIssue(kind, thing, what, next, figures.deepCopy().put(figure, value));
     }
