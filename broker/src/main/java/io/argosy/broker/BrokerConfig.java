@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftConfig.ElectionTiming;
@@ -39,6 +40,7 @@ import java.util.stream.Collectors;
  * @param registrationHeartbeat the interval between heartbeats to name servers
  * @param groupExpiry how long a consumer group may have neither clients nor progress before topics stop retaining its
  *     unread messages; zero for no limit
+ * @param backup the object store and the timing of the continuous backup
  */
 public record BrokerConfig(
         String group,
@@ -57,7 +59,8 @@ public record BrokerConfig(
         TopicDefaults topics,
         Memory memory,
         Duration registrationHeartbeat,
-        Duration groupExpiry) {
+        Duration groupExpiry,
+        BackupConfig backup) {
 
     public BrokerConfig {
         replicas = Collections.unmodifiableSortedMap(new TreeMap<>(replicas));
@@ -124,30 +127,37 @@ public record BrokerConfig(
                 TopicDefaults.DEFAULT,
                 Memory.DEFAULT,
                 BrokerConfigKeys.REGISTRATION_HEARTBEAT_DEFAULT,
-                BrokerConfigKeys.GROUP_EXPIRY_DEFAULT);
+                BrokerConfigKeys.GROUP_EXPIRY_DEFAULT,
+                BackupConfig.DEFAULT);
     }
 
     /** Returns a copy with another broker group name. */
     public BrokerConfig withGroup(String other) {
-        return with(other, listen, tls, raft);
+        return with(other, listen, tls, raft, backup);
     }
 
     /** Returns a copy with other Raft settings, for tests. */
     public BrokerConfig withRaft(Raft other) {
-        return with(group, listen, tls, other);
+        return with(group, listen, tls, other, backup);
     }
 
     /** Returns a copy with other listen addresses. The advertised addresses stay the same. */
     public BrokerConfig withListen(Listen other) {
-        return with(group, other, tls, raft);
+        return with(group, other, tls, raft, backup);
     }
 
     /** Returns a copy with other TLS settings. */
     public BrokerConfig withTls(ServerTlsConfig other) {
-        return with(group, listen, other, raft);
+        return with(group, listen, other, raft, backup);
     }
 
-    private BrokerConfig with(String newGroup, Listen newListen, ServerTlsConfig newTls, Raft newRaft) {
+    /** Returns a copy with other backup settings. */
+    public BrokerConfig withBackup(BackupConfig other) {
+        return with(group, listen, tls, raft, other);
+    }
+
+    private BrokerConfig with(
+            String newGroup, Listen newListen, ServerTlsConfig newTls, Raft newRaft, BackupConfig newBackup) {
         return new BrokerConfig(
                 newGroup,
                 replica,
@@ -165,7 +175,8 @@ public record BrokerConfig(
                 topics,
                 memory,
                 registrationHeartbeat,
-                groupExpiry);
+                groupExpiry,
+                newBackup);
     }
 
     /** Returns the configuration of the Raft node. */

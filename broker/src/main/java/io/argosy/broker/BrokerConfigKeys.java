@@ -290,6 +290,15 @@ final class BrokerConfigKeys {
             GROUP_EXPIRY,
             MEMORY_STATE,
             MEMORY_HELD_CALLS,
+            BackupConfigKeys.URL,
+            BackupConfigKeys.KEY_FILE,
+            BackupConfigKeys.INTERVAL,
+            BackupConfigKeys.CHECKPOINT_INTERVAL,
+            BackupConfigKeys.RATE,
+            BackupConfigKeys.S3_ENDPOINT,
+            BackupConfigKeys.S3_REGION,
+            BackupConfigKeys.S3_PATH_STYLE,
+            BackupConfigKeys.S3_CREATE_ONLY_HEADER,
             REGISTRATION_HEARTBEAT);
 
     private BrokerConfigKeys() {}
@@ -332,7 +341,8 @@ final class BrokerConfigKeys {
                                 new AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)), c.get(TOPIC_RETENTION)),
                         new BrokerConfig.Memory(c.get(MEMORY_STATE), c.get(MEMORY_HELD_CALLS)),
                         c.get(REGISTRATION_HEARTBEAT),
-                        c.get(GROUP_EXPIRY)));
+                        c.get(GROUP_EXPIRY),
+                        BackupConfigKeys.configOf(c)));
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.argosy.broker.state;
 
 import io.argosy.broker.state.audit.AuditLog;
+import io.argosy.broker.state.backup.BackupTable;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
@@ -32,7 +33,8 @@ public record ReplicatedState(
         PendingMessageTable pending,
         ClusterSettingsApplier settings,
         AuditLog changes,
-        ConsumerMetadataTable consumers) {
+        ConsumerMetadataTable consumers,
+        BackupTable backup) {
 
     /** Creates all appliers and loads their persisted state from the store. */
     public static ReplicatedState of(StateStore store) {
@@ -56,13 +58,15 @@ public record ReplicatedState(
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
         AuditLog changes = new AuditLog(store);
         ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
+        BackupTable backup = new BackupTable(store);
+        queues.onTrim(backup::trimmed);
         BrokerStateMachine machine = new BrokerStateMachine(
                 store,
                 List.of(
                         features, topics, queues, published, compact, progress, released, waiting, settings, changes,
-                        consumers));
+                        consumers, backup));
         return new ReplicatedState(
                 machine, features, topics, queues, published, compact, progress, released, waiting, settings, changes,
-                consumers);
+                consumers, backup);
     }
 }

@@ -3,6 +3,7 @@ package io.argosy.cli;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.benchmarks.BenchCommand;
+import io.argosy.cli.backup.BackupCommand;
 import io.argosy.cli.basics.DurationConverter;
 import io.argosy.cli.basics.ParentCommand;
 import io.argosy.cli.cluster.BrokerGroupCommand;
@@ -100,6 +101,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             TxnCommand.class,
             ClusterCommand.class,
             BrokerGroupCommand.class,
+            BackupCommand.class,
             UserCommand.class,
             AclCommand.class,
             GenerateCertsCommand.class,

@@ -26,17 +26,18 @@ final class CliFoldersTest {
     private static final List<String> SHARED = List.of("basics", "output", "connection");
 
     /** The subjects, and which others each of them knows. */
-    private static final Map<String, List<String>> SUBJECTS = Map.of(
-            "topics", List.of(),
-            "groups", List.of(),
-            "messages", List.of("groups"),
-            "dlq", List.of(),
-            "users", List.of(),
-            "secrets", List.of(),
-            "cluster", List.of("users", "secrets", "topics"),
-            "profiles", List.of(),
-            "servers", List.of("profiles"),
-            "monitoring", List.of());
+    private static final Map<String, List<String>> SUBJECTS = Map.ofEntries(
+            Map.entry("topics", List.of()),
+            Map.entry("groups", List.of()),
+            Map.entry("messages", List.of("groups")),
+            Map.entry("dlq", List.of()),
+            Map.entry("backup", List.of()),
+            Map.entry("users", List.of()),
+            Map.entry("secrets", List.of()),
+            Map.entry("cluster", List.of("users", "secrets", "topics")),
+            Map.entry("profiles", List.of()),
+            Map.entry("servers", List.of("profiles")),
+            Map.entry("monitoring", List.of()));
 
     private static final Pattern NAMED = Pattern.compile("io\\.argosy\\.cli\\.(\\w+)");
 

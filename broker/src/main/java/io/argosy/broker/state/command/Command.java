@@ -89,7 +89,13 @@ public interface Command {
          * Updates consumer metadata that must survive a leader change, such as which consumer groups have connected
          * pull consumers.
          */
-        RECORD_CONSUMERS(27);
+        RECORD_CONSUMERS(27),
+        /** Enables, disables or changes the continuous backup. */
+        CONFIGURE_BACKUP(28),
+        /** Records how far the backup has come, or that another broker group has taken it over. */
+        BACKUP_PROGRESS(29),
+        /** Begins a new timeline of the backup. */
+        BACKUP_TIMELINE(30);
 
         private final byte code;
 

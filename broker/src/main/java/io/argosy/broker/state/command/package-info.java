@@ -198,6 +198,31 @@
  * changes                            each: owner (2 + n), digest (16), value (8; 0 deletes the record)
  * </pre>
  *
+ * CONFIGURE_BACKUP ({@link io.argosy.broker.state.command.ConfigureBackup}), from feature level 15 on:
+ *
+ * <pre>
+ * action               10          1  1: enable, 2: disable, 3: alter, 4: reset, 5: hand over, 6: cancel the hand-over
+ * windowMillis         11          8  0: unchanged
+ * </pre>
+ *
+ * BACKUP_PROGRESS ({@link io.argosy.broker.state.command.RecordBackupProgress}), from feature level 15 on:
+ *
+ * <pre>
+ * timeline             10         16
+ * takenOver            26          1  1 if another broker group has sealed the journal
+ * progress             27     66 + n  the numbers of {@link io.argosy.broker.state.command.BackupProgress} in order
+ *                                     (8 each), then the damage (2 + n)
+ * </pre>
+ *
+ * BACKUP_TIMELINE ({@link io.argosy.broker.state.command.BeginBackupTimeline}), from feature level 15 on:
+ *
+ * <pre>
+ * timeline             10         16
+ * groupUuid            26         16
+ * recoveryEpoch        42          8
+ * inheritedIndex       50          8
+ * </pre>
+ *
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP and FORGET_TOPIC are laid out in
  * {@code io.argosy.broker.state.group}.
  */

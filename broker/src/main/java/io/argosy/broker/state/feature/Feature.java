@@ -124,7 +124,10 @@ public enum Feature {
      * The log records consumer metadata that must survive a failover: which consumer groups use broadcast mode, which
      * have connected pull consumers, and which topics clients read.
      */
-    CONSUMER_RECORDS(14, "facts about pull and remoting consumers that survive a failover");
+    CONSUMER_RECORDS(14, "facts about pull and remoting consumers that survive a failover"),
+
+    /** The log records the settings and the progress of the continuous backup, and that a broker group was restored. */
+    BACKUP(15, "continuous backup and restore");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

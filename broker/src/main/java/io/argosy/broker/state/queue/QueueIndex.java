@@ -55,6 +55,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final StoreWriteBuffer pending = new StoreWriteBuffer(Family.QUEUE_INDEX);
     private boolean trimChanged;
     private LongBinaryOperator trimmable = (trimmedIndex, wantedIndex) -> wantedIndex;
+    private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
 
     /**
      * The latest trim (deletion of old messages) that the applier thread has processed. Readers see a trim only after
@@ -115,6 +116,18 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      */
     public void limitTrims(LongBinaryOperator limit) {
         trimmable = limit;
+    }
+
+    /** A component whose replicated state depends on trims. */
+    @FunctionalInterface
+    public interface TrimListener {
+        /** Called while a trim is applied that deletes the entries after {@code previousIndex}, up to {@code upToIndex}. */
+        void trimmed(long previousIndex, long upToIndex, long entryTimeMillis);
+    }
+
+    /** Sets the listener for trims. Call this before the first entry is applied. */
+    public void onTrim(TrimListener listener) {
+        trimListener = listener;
     }
 
     // The following methods may be called on any thread.
@@ -514,6 +527,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // Cap the deletion at the index of the TRIM_LOG command itself, so that it cannot delete messages that are
         // stored after it.
         long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, Math.min(command.upToIndex(), entry.index()));
+        trimListener.trimmed(sequencedTrim.logIndex, upTo, entryTimeMillis);
         sequencedTrim =
                 new TrimPoint(Math.max(sequencedTrim.logIndex, upTo), entryTimeMillis, sequencedTrim.generation + 1);
         trimChanged = true;

@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** The bytes are stored in logs: a change here needs a new layout version. */
@@ -72,6 +75,27 @@ class CommandsTest {
                 .isEqualTo("1001" + "0000000000000001" + "0001" + "67" + "00000007" + "0002" + "0000000000000102" + "00"
                         + "0001" + "61" + "0000000000000000" + "01" + "0008" + "62203d2027c3a927");
         assertThat(StoreConsumerFilters.decode(keep.encode())).isEqualTo(keep);
+    }
+
+    @Test
+    void backupCommandsHaveTheirLayout() {
+        ConfigureBackup configure = new ConfigureBackup(1, ConfigureBackup.Action.RESET, Duration.ofMillis(258));
+        BeginBackupTimeline begin =
+                new BeginBackupTimeline(1, new BackupTimeline(new UUID(2, 3), new UUID(4, 5), 6), 7);
+        RecordBackupProgress progress =
+                new RecordBackupProgress(1, new UUID(2, 3), true, new BackupProgress(1, 2, 3, 4, 5, 6, 7, 8, "ab"));
+
+        assertThat(hex(configure.encode())).isEqualTo("1c01" + longs(1) + "04" + longs(258));
+        assertThat(hex(begin.encode())).isEqualTo("1e01" + longs(1, 2, 3, 4, 5, 6, 7));
+        assertThat(hex(progress.encode()))
+                .isEqualTo("1d01" + longs(1, 2, 3) + "01" + longs(1, 2, 3, 4, 5, 6, 7, 8) + "00026162");
+        assertThat(ConfigureBackup.decode(configure.encode())).isEqualTo(configure);
+        assertThat(BeginBackupTimeline.decode(begin.encode())).isEqualTo(begin);
+        assertThat(RecordBackupProgress.decode(progress.encode())).isEqualTo(progress);
+    }
+
+    private static String longs(long... values) {
+        return LongStream.of(values).mapToObj("%016x"::formatted).collect(Collectors.joining());
     }
 
     @Test
@@ -254,6 +278,7 @@ class CommandsTest {
         assertThat(Command.Kind.values())
                 .extracting(kind -> (int) kind.code())
                 .containsExactly(
-                        1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27);
+                        1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27, 28,
+                        29, 30);
     }
 }

@@ -6,9 +6,11 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
+import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CopyPendingToStore;
@@ -21,6 +23,7 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
@@ -309,6 +312,13 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 }
                 case RECORD_CONSUMERS ->
                     UpdateConsumerMetadata.decode(payload).changes().size() + " consumer records";
+                case CONFIGURE_BACKUP ->
+                    ConfigureBackup.decode(payload).action().name();
+                case BACKUP_PROGRESS ->
+                    "archivedIndex="
+                            + RecordBackupProgress.decode(payload).progress().archivedIndex();
+                case BACKUP_TIMELINE ->
+                    "timeline=" + BeginBackupTimeline.decode(payload).timeline().id();
                 case FORGET_TOPIC -> {
                     DeleteTopicProgress forget = DeleteTopicProgress.decode(payload);
                     body.put("consumerGroup", forget.group()).put("topicId", forget.topicId());

@@ -1,6 +1,7 @@
 package io.argosy.admin.format;
 
 import com.google.errorprone.annotations.FormatMethod;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,14 @@ public final class TextFormatting {
 
     public static String number(long value) {
         return format("%,d", value);
+    }
+
+    /** Formats a number of bytes with a binary unit, such as "412GiB" or "1.5MiB". */
+    public static String size(long bytes) {
+        int power = Math.min(4, (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10);
+        double value = (double) bytes / (1L << (10 * power));
+        return format(power > 0 && value < 10 ? "%.1f" : "%.0f", value)
+                + List.of("B", "KiB", "MiB", "GiB", "TiB").get(power);
     }
 
     /** Formats a time span, rounded to seconds, minutes or hours. */

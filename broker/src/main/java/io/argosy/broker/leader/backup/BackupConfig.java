@@ -1,0 +1,54 @@
+package io.argosy.broker.leader.backup;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The backup settings of one broker process. Whether backup is on, and its window, are replicated state.
+ *
+ * @param url the object store; empty if this replica cannot write a backup
+ * @param keyFile the file with the encryption keys; empty for an unencrypted backup
+ * @param interval the longest time for which committed entries wait before their upload starts
+ * @param checkpointInterval the time between checkpoints of the state
+ * @param bytesPerSecond the maximum upload rate; 0 for unlimited
+ */
+public record BackupConfig(
+        Optional<String> url,
+        Optional<Path> keyFile,
+        Duration interval,
+        Duration checkpointInterval,
+        long bytesPerSecond,
+        S3 s3) {
+
+    public static final BackupConfig DEFAULT = new BackupConfig(
+            Optional.empty(), Optional.empty(), Duration.ofSeconds(5), Duration.ofHours(1), 0, S3.DEFAULT);
+
+    /**
+     * The settings of an {@code s3://} store.
+     *
+     * @param endpoint the URL of an S3-compatible service; empty for Amazon S3
+     * @param region empty for the region that the AWS SDK finds in its environment
+     * @param pathStyle whether the bucket is named in the path instead of the host name
+     * @param createOnlyHeader the request header, as {@code Name: value}, that makes a write fail if the object exists
+     */
+    public record S3(Optional<String> endpoint, Optional<String> region, boolean pathStyle, String createOnlyHeader) {
+        public static final S3 DEFAULT = new S3(Optional.empty(), Optional.empty(), false, "If-None-Match: *");
+    }
+
+    /** Returns the default settings for a backup to a directory. */
+    public static BackupConfig toDirectory(Path directory) {
+        return new BackupConfig(
+                Optional.of("file:" + directory.toAbsolutePath()),
+                Optional.empty(),
+                DEFAULT.interval,
+                DEFAULT.checkpointInterval,
+                0,
+                S3.DEFAULT);
+    }
+
+    /** Returns a copy with other intervals. */
+    public BackupConfig withIntervals(Duration chunks, Duration checkpoints) {
+        return new BackupConfig(url, keyFile, chunks, checkpoints, bytesPerSecond, s3);
+    }
+}

@@ -1,0 +1,157 @@
+package io.argosy.broker.state.backup;
+
+import io.argosy.broker.state.command.BackupProgress;
+import io.argosy.broker.state.command.BackupTimeline;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * An immutable value of the replicated backup state. Times are in epoch milliseconds.
+ *
+ * @param window how far back the backup must be restorable
+ * @param sinceMillis when backup was enabled or reset, or the broker group was restored
+ * @param timeline the timeline that the leader writes; empty until the leader has begun one
+ * @param parent the timeline before the current one, if there was one
+ * @param gaps the most recent gaps, oldest first
+ * @param gapsTotal the number of gaps that the broker group has ever had
+ */
+public record BackupState(
+        Mode mode,
+        Duration window,
+        long sinceMillis,
+        Optional<BackupTimeline> timeline,
+        Optional<Fork> parent,
+        BackupProgress progress,
+        List<Gap> gaps,
+        long gapsTotal) {
+
+    public static final Duration WINDOW_DEFAULT = Duration.ofDays(7);
+
+    static final BackupState INITIAL = new BackupState(
+            Mode.OFF, WINDOW_DEFAULT, 0, Optional.empty(), Optional.empty(), BackupProgress.NONE, List.of(), 0);
+
+    public BackupState {
+        gaps = List.copyOf(gaps);
+    }
+
+    /** The package documentation lists the transitions. The codes are persisted and never change meaning. */
+    public enum Mode {
+        OFF(0),
+        ON(1),
+        HANDING_OVER(2),
+        TAKEN_OVER(3);
+
+        private final byte code;
+
+        Mode(int code) {
+            this.code = (byte) code;
+        }
+
+        /** Returns whether the broker group rejects sends and receives. */
+        public boolean isFenced() {
+            return this == HANDING_OVER || this == TAKEN_OVER;
+        }
+
+        /** Returns whether the leader writes to the object store. */
+        public boolean isArchiving() {
+            return this == ON || this == HANDING_OVER;
+        }
+
+        private static Mode ofCode(byte code) {
+            for (Mode mode : values()) {
+                if (mode.code == code) {
+                    return mode;
+                }
+            }
+            throw new IllegalArgumentException("unknown backup mode " + code);
+        }
+    }
+
+    /**
+     * The point at which a timeline leaves its parent.
+     *
+     * @param index the last log entry that both histories share
+     * @param usable whether the child may rely on the parent's objects; false after a reset or a disabled period
+     */
+    public record Fork(UUID timeline, long index, boolean usable) {}
+
+    /**
+     * Log entries that retention deleted before the backup had confirmed them.
+     *
+     * @param fromMillis the last restorable time before the gap
+     * @param deletedMillis when retention last deleted entries of this gap
+     * @param untilMillis the first restorable time after the gap; 0 while the backup has no checkpoint after it
+     */
+    public record Gap(long firstIndex, long lastIndex, long fromMillis, long deletedMillis, long untilMillis) {
+
+        public boolean isOpen() {
+            return untilMillis == 0;
+        }
+    }
+
+    BackupState withMode(Mode next) {
+        return new BackupState(next, window, sinceMillis, timeline, parent, progress, gaps, gapsTotal);
+    }
+
+    BackupState withWindow(Duration next) {
+        return new BackupState(mode, next, sinceMillis, timeline, parent, progress, gaps, gapsTotal);
+    }
+
+    BackupState withProgress(BackupProgress next) {
+        return new BackupState(mode, window, sinceMillis, timeline, parent, next, gaps, gapsTotal);
+    }
+
+    BackupState withGaps(List<Gap> next, long total) {
+        return new BackupState(mode, window, sinceMillis, timeline, parent, progress, next, total);
+    }
+
+    /** Returns the state with another timeline, or with none yet, and without progress. */
+    BackupState withTimeline(Optional<BackupTimeline> next, Optional<Fork> from, long nowMillis) {
+        return new BackupState(mode, window, nowMillis, next, from, BackupProgress.NONE, gaps, gapsTotal);
+    }
+
+    byte[] encode() {
+        int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size();
+        ByteBuffer out = ByteBuffer.allocate(
+                bytes + (timeline.isPresent() ? BackupTimeline.BYTES : 0) + (parent.isPresent() ? 25 : 0));
+        out.put(mode.code).putLong(window.toMillis()).putLong(sinceMillis);
+        out.put(flag(timeline.isPresent()));
+        timeline.ifPresent(present -> present.put(out));
+        out.put(flag(parent.isPresent()));
+        parent.ifPresent(fork ->
+                BackupTimeline.putUuid(out, fork.timeline).putLong(fork.index).put(flag(fork.usable)));
+        progress.put(out).putLong(gapsTotal).putShort((short) gaps.size());
+        gaps.forEach(gap -> out.putLong(gap.firstIndex)
+                .putLong(gap.lastIndex)
+                .putLong(gap.fromMillis)
+                .putLong(gap.deletedMillis)
+                .putLong(gap.untilMillis));
+        return out.array();
+    }
+
+    private static byte flag(boolean set) {
+        return (byte) (set ? 1 : 0);
+    }
+
+    static BackupState decode(byte[] bytes) {
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        Mode mode = Mode.ofCode(in.get());
+        Duration window = Duration.ofMillis(in.getLong());
+        long sinceMillis = in.getLong();
+        Optional<BackupTimeline> timeline = in.get() == 0 ? Optional.empty() : Optional.of(BackupTimeline.get(in));
+        Optional<Fork> parent = in.get() == 0
+                ? Optional.empty()
+                : Optional.of(new Fork(BackupTimeline.getUuid(in), in.getLong(), in.get() != 0));
+        BackupProgress progress = BackupProgress.get(in);
+        long gapsTotal = in.getLong();
+        List<Gap> gaps = new ArrayList<>();
+        for (int left = in.getShort(); left > 0; left--) {
+            gaps.add(new Gap(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+        }
+        return new BackupState(mode, window, sinceMillis, timeline, parent, progress, gaps, gapsTotal);
+    }
+}

@@ -1,0 +1,204 @@
+package io.argosy.broker.state.backup;
+
+import io.argosy.broker.state.backup.BackupState.Fork;
+import io.argosy.broker.state.backup.BackupState.Gap;
+import io.argosy.broker.state.backup.BackupState.Mode;
+import io.argosy.broker.state.command.BackupProgress;
+import io.argosy.broker.state.command.BackupTimeline;
+import io.argosy.broker.state.command.BeginBackupTimeline;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureBackup;
+import io.argosy.broker.state.command.RecordBackupProgress;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * Applies the backup commands, and records a gap when a trim deletes entries that are not in the backup. The result of
+ * each command is the {@link BackupState} after it.
+ */
+public final class BackupTable implements CommandApplier {
+
+    /** The number of gaps that the state lists. All replicas must use the same limit. */
+    static final int GAPS_MAX = 64;
+
+    private static final byte[] KEY = "backup".getBytes(StandardCharsets.US_ASCII);
+
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private volatile BackupState visible = BackupState.INITIAL;
+
+    /** The state after the last sequenced entry. Applier thread only. */
+    private BackupState state = BackupState.INITIAL;
+
+    /** Loads the persisted state from the store. */
+    public BackupTable(StateStore store) {
+        reload(store);
+    }
+
+    public BackupState current() {
+        return visible;
+    }
+
+    /** Registers an action that runs on the applier thread after each change. */
+    public void onChange(Runnable action) {
+        listeners.add(action);
+    }
+
+    @Override
+    public void reload(StateStore store) {
+        state = store.get(Family.META, KEY).map(BackupState::decode).orElse(BackupState.INITIAL);
+        visible();
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.CONFIGURE_BACKUP, Command.Kind.BACKUP_PROGRESS, Command.Kind.BACKUP_TIMELINE);
+    }
+
+    @Override
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        Command.Kind kind = Command.kindOf(payload);
+        if (kind == Command.Kind.CONFIGURE_BACKUP) {
+            state = configure(ConfigureBackup.decode(payload), entryTimeMillis);
+        } else if (kind == Command.Kind.BACKUP_TIMELINE) {
+            state = begin(BeginBackupTimeline.decode(payload), entryTimeMillis);
+        } else {
+            state = record(RecordBackupProgress.decode(payload), entryTimeMillis);
+        }
+        return state;
+    }
+
+    private BackupState configure(ConfigureBackup command, long nowMillis) {
+        Mode mode = state.mode();
+        BackupState altered = command.window().isZero() ? state : state.withWindow(command.window());
+        return switch (command.action()) {
+            case ENABLE ->
+                mode == Mode.OFF ? withoutTimeline(altered, nowMillis).withMode(Mode.ON) : altered;
+            case DISABLE -> mode == Mode.ON ? off(nowMillis) : state;
+            case ALTER -> mode == Mode.OFF ? state : altered;
+            case RESET ->
+                mode == Mode.OFF ? state : withoutTimeline(state, nowMillis).withMode(Mode.ON);
+            case HAND_OVER -> mode == Mode.ON ? state.withMode(Mode.HANDING_OVER) : state;
+            case CANCEL_HAND_OVER -> mode == Mode.HANDING_OVER ? state.withMode(Mode.ON) : state;
+        };
+    }
+
+    private BackupState off(long nowMillis) {
+        return withoutTimeline(state, nowMillis).withMode(Mode.OFF).withGaps(List.of(), state.gapsTotal());
+    }
+
+    /** Ends the current timeline. The next one does not rely on its objects. */
+    private static BackupState withoutTimeline(BackupState from, long nowMillis) {
+        return from.withTimeline(
+                Optional.empty(),
+                lastFork(from).map(fork -> new Fork(fork.timeline(), fork.index(), false)),
+                nowMillis);
+    }
+
+    /** Returns the confirmed end of the newest timeline that has a journal. */
+    private static Optional<Fork> lastFork(BackupState from) {
+        return from.timeline()
+                .filter(timeline -> from.progress().recordNumber() > 0)
+                .map(timeline -> new Fork(timeline.id(), from.progress().archivedIndex(), true))
+                .or(from::parent);
+    }
+
+    private BackupState begin(BeginBackupTimeline command, long nowMillis) {
+        BackupTimeline next = command.timeline();
+        boolean owned = state.timeline()
+                .filter(current ->
+                        current.groupUuid().equals(next.groupUuid()) && current.recoveryEpoch() == next.recoveryEpoch())
+                .isPresent();
+        Optional<Fork> parent = lastFork(state);
+        // A reset may have overtaken a command that was meant to continue the parent.
+        boolean inheritable = command.inheritedIndex() == 0
+                || parent.filter(fork -> fork.usable() && fork.index() == command.inheritedIndex())
+                        .isPresent();
+        if (!state.mode().isArchiving() || owned || !inheritable) {
+            return state;
+        }
+        return state.withTimeline(Optional.of(next), parent, nowMillis)
+                .withProgress(new BackupProgress(0, command.inheritedIndex(), 0, 0, 0, 0, 0, 0, ""));
+    }
+
+    private BackupState record(RecordBackupProgress command, long nowMillis) {
+        if (state.timeline().filter(own -> own.id().equals(command.timeline())).isEmpty()) {
+            return state;
+        }
+        BackupState next = command.takenOver() ? state.withMode(Mode.TAKEN_OVER) : state;
+        BackupProgress progress = command.progress();
+        if (progress.recordNumber() < state.progress().recordNumber()) {
+            return next;
+        }
+        long windowStartMillis = nowMillis - state.window().toMillis();
+        List<Gap> gaps = state.gaps().stream()
+                .filter(gap -> gap.isOpen() || gap.untilMillis() >= windowStartMillis)
+                .map(gap -> gap.isOpen() && progress.checkpointIndex() > gap.lastIndex()
+                        ? new Gap(
+                                gap.firstIndex(),
+                                gap.lastIndex(),
+                                gap.fromMillis(),
+                                gap.deletedMillis(),
+                                progress.checkpointMillis())
+                        : gap)
+                .toList();
+        return next.withProgress(progress).withGaps(gaps, state.gapsTotal());
+    }
+
+    /**
+     * Records a gap if a trim deletes entries that the backup has not confirmed. Further trims extend the gap until the
+     * backup is restorable again. Runs while the TRIM_LOG command is applied.
+     */
+    public void trimmed(long previousIndex, long upToIndex, long entryTimeMillis) {
+        long firstIndex = Math.max(previousIndex, state.progress().archivedIndex()) + 1;
+        if (!state.mode().isArchiving() || upToIndex < firstIndex) {
+            return;
+        }
+        List<Gap> gaps = new ArrayList<>(state.gaps());
+        if (!gaps.isEmpty() && gaps.get(gaps.size() - 1).isOpen()) {
+            Gap open = gaps.remove(gaps.size() - 1);
+            gaps.add(new Gap(open.firstIndex(), upToIndex, open.fromMillis(), entryTimeMillis, 0));
+            state = state.withGaps(gaps, state.gapsTotal());
+            return;
+        }
+        long archivedMillis = state.progress().archivedMillis();
+        gaps.add(new Gap(
+                firstIndex, upToIndex, archivedMillis == 0 ? state.sinceMillis() : archivedMillis, entryTimeMillis, 0));
+        state = state.withGaps(gaps.subList(Math.max(0, gaps.size() - GAPS_MAX), gaps.size()), state.gapsTotal() + 1);
+    }
+
+    /**
+     * Detaches a restored broker group from the timeline of its source, and lifts a fence that it has replayed. Call it
+     * while the command that completes the restore is applied.
+     *
+     * @param takenOver the end of the restored history if this broker group continues the backup; empty for a copy,
+     *     which turns backup off
+     */
+    public void restored(Optional<Fork> takenOver, long entryTimeMillis) {
+        state = (takenOver.isPresent() ? state.withMode(Mode.ON) : off(entryTimeMillis))
+                .withTimeline(Optional.empty(), takenOver, entryTimeMillis);
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {
+        if (!state.equals(visible)) {
+            batch.put(Family.META, KEY, state.encode());
+        }
+    }
+
+    @Override
+    public void visible() {
+        if (!state.equals(visible)) {
+            visible = state;
+            listeners.forEach(Runnable::run);
+        }
+    }
+}

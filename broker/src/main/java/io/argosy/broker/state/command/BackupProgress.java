@@ -1,0 +1,62 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+
+/**
+ * What the journal of a backup timeline contains, as last confirmed by a leader. Times are in epoch milliseconds, and 0
+ * means none.
+ *
+ * @param recordNumber the number of the newest journal record; 0 if the journal is empty
+ * @param archivedIndex the last log entry in the journal
+ * @param archivedMillis the time of that entry
+ * @param checkpointIndex the log index of the newest restorable checkpoint; 0 if there is none
+ * @param checkpointMillis the time of that checkpoint
+ * @param restorableFromMillis the earliest time to which the broker group can be restored
+ * @param sizeBytes the size of the timeline's objects
+ * @param verifiedMillis the time of the last daily verification
+ * @param damage the problem that this verification found; empty if it found none
+ */
+public record BackupProgress(
+        long recordNumber,
+        long archivedIndex,
+        long archivedMillis,
+        long checkpointIndex,
+        long checkpointMillis,
+        long restorableFromMillis,
+        long sizeBytes,
+        long verifiedMillis,
+        String damage) {
+
+    public static final BackupProgress NONE = new BackupProgress(0, 0, 0, 0, 0, 0, 0, 0, "");
+
+    /** Returns the number of bytes that {@link #put} writes. */
+    public int encodedBytes() {
+        return 8 * 8 + CommandStringCodec.encode(damage).length;
+    }
+
+    public ByteBuffer put(ByteBuffer target) {
+        return target.putLong(recordNumber)
+                .putLong(archivedIndex)
+                .putLong(archivedMillis)
+                .putLong(checkpointIndex)
+                .putLong(checkpointMillis)
+                .putLong(restorableFromMillis)
+                .putLong(sizeBytes)
+                .putLong(verifiedMillis)
+                .put(CommandStringCodec.encode(damage));
+    }
+
+    /** Reads the bytes that {@link #put} wrote. */
+    public static BackupProgress get(ByteBuffer source) {
+        return new BackupProgress(
+                source.getLong(),
+                source.getLong(),
+                source.getLong(),
+                source.getLong(),
+                source.getLong(),
+                source.getLong(),
+                source.getLong(),
+                source.getLong(),
+                CommandStringCodec.get(source));
+    }
+}

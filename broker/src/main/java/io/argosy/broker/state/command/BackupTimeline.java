@@ -1,0 +1,31 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/**
+ * A timeline of the backup: one journal in the object store, which describes one history of the log. Only the broker
+ * group with this UUID and recovery epoch writes to it.
+ */
+public record BackupTimeline(UUID id, UUID groupUuid, long recoveryEpoch) {
+
+    public static final int BYTES = 16 + 16 + 8;
+
+    /** Writes {@link #BYTES} bytes at the buffer's position. */
+    public ByteBuffer put(ByteBuffer target) {
+        return putUuid(putUuid(target, id), groupUuid).putLong(recoveryEpoch);
+    }
+
+    /** Reads the bytes that {@link #put} wrote. */
+    public static BackupTimeline get(ByteBuffer source) {
+        return new BackupTimeline(getUuid(source), getUuid(source), source.getLong());
+    }
+
+    public static ByteBuffer putUuid(ByteBuffer target, UUID id) {
+        return target.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+    }
+
+    public static UUID getUuid(ByteBuffer source) {
+        return new UUID(source.getLong(), source.getLong());
+    }
+}

@@ -1,0 +1,56 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+
+/**
+ * The command with which an operator changes the continuous backup of the broker group. The package documentation
+ * specifies the layout.
+ *
+ * @param window how far back the backup must be restorable; zero keeps the current value
+ */
+public record ConfigureBackup(long timestampMillis, Action action, Duration window) implements Command {
+
+    /** The kind of change. The codes are persisted and never change meaning. */
+    public enum Action {
+        ENABLE(1),
+        DISABLE(2),
+        /** Changes only the window. */
+        ALTER(3),
+        /** Abandons the current timeline for a new one, and serves clients again if the broker group was fenced. */
+        RESET(4),
+        /** Stops serving clients, so that the backup can reach the end of the log. */
+        HAND_OVER(5),
+        CANCEL_HAND_OVER(6);
+
+        private final byte code;
+
+        Action(int code) {
+            this.code = (byte) code;
+        }
+    }
+
+    @Override
+    public Kind kind() {
+        return Kind.CONFIGURE_BACKUP;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        return CommandCodec.begin(this, 1 + 8)
+                .put(action.code)
+                .putLong(window.toMillis())
+                .flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a CONFIGURE_BACKUP command of a known version */
+    public static ConfigureBackup decode(ByteBuffer payload) {
+        return CommandCodec.decode(
+                payload,
+                Kind.CONFIGURE_BACKUP,
+                (timestampMillis, rest) -> new ConfigureBackup(
+                        timestampMillis,
+                        EnumCodes.find(Action.values(), each -> each.code, rest.get(), "backup action"),
+                        Duration.ofMillis(rest.getLong())));
+    }
+}

@@ -1,0 +1,35 @@
+package io.argosy.broker.state.command;
+
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/**
+ * The command with which the leader tells all replicas how far the backup has come. It has no effect unless the
+ * timeline is the current one. The package documentation specifies the layout.
+ *
+ * @param takenOver whether another broker group has sealed the journal, which fences this broker group
+ */
+public record RecordBackupProgress(long timestampMillis, UUID timeline, boolean takenOver, BackupProgress progress)
+        implements Command {
+
+    @Override
+    public Kind kind() {
+        return Kind.BACKUP_PROGRESS;
+    }
+
+    @Override
+    public ByteBuffer encode() {
+        ByteBuffer payload = CommandCodec.begin(this, 16 + 1 + progress.encodedBytes());
+        return progress.put(BackupTimeline.putUuid(payload, timeline).put((byte) (takenOver ? 1 : 0)))
+                .flip();
+    }
+
+    /** @throws IllegalArgumentException if the bytes are not a BACKUP_PROGRESS command of a known version */
+    public static RecordBackupProgress decode(ByteBuffer payload) {
+        return CommandCodec.decode(
+                payload,
+                Kind.BACKUP_PROGRESS,
+                (timestampMillis, rest) -> new RecordBackupProgress(
+                        timestampMillis, BackupTimeline.getUuid(rest), rest.get() != 0, BackupProgress.get(rest)));
+    }
+}

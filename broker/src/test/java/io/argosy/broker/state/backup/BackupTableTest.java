@@ -1,0 +1,147 @@
+package io.argosy.broker.state.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.backup.BackupState.Fork;
+import io.argosy.broker.state.backup.BackupState.Gap;
+import io.argosy.broker.state.backup.BackupState.Mode;
+import io.argosy.broker.state.command.BackupProgress;
+import io.argosy.broker.state.command.BackupTimeline;
+import io.argosy.broker.state.command.BeginBackupTimeline;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureBackup;
+import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.broker.state.command.RecordBackupProgress;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+final class BackupTableTest {
+
+    private static final UUID GROUP = new UUID(9, 9);
+    private static final BackupTimeline FIRST = new BackupTimeline(new UUID(1, 1), GROUP, 0);
+    private static final BackupTimeline SECOND = new BackupTimeline(new UUID(2, 2), GROUP, 0);
+
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private final ReplicatedState state = ReplicatedState.of(store);
+    private long index;
+
+    /** Applies the command, and checks that a restart would load the same state. */
+    private BackupState apply(Command command) {
+        state.machine().apply(List.of(LogEntry.of(++index, 1, EntryType.COMMAND, command.encode())));
+        assertThat(new BackupTable(store).current()).isEqualTo(state.backup().current());
+        return state.backup().current();
+    }
+
+    private BackupState configure(Action action) {
+        return apply(new ConfigureBackup(1, action, Duration.ZERO));
+    }
+
+    /** Enables backup, and fills the log up to index 100. */
+    private void enable() {
+        configure(Action.ENABLE);
+        apply(new BeginBackupTimeline(1, FIRST, 0));
+        while (index < 100) {
+            apply(new TrimLog(1, 0));
+        }
+    }
+
+    private BackupState progress(long nowMillis, long record, long archivedIndex, long checkpointIndex) {
+        BackupProgress progress = new BackupProgress(
+                record, archivedIndex, archivedIndex * 10, checkpointIndex, checkpointIndex * 10, 1, 1, 0, "");
+        return apply(new RecordBackupProgress(nowMillis, FIRST.id(), false, progress));
+    }
+
+    @Test
+    void trimOfArchivedEntriesIsNoGap() {
+        enable();
+        progress(1, 1, 50, 0);
+
+        assertThat(apply(new TrimLog(2, 50)).gaps()).isEmpty();
+    }
+
+    @Test
+    void trimsPastTheBackupAreOneGapUntilALaterCheckpointIsRestorable() {
+        enable();
+        progress(1, 1, 50, 40);
+
+        apply(new TrimLog(2000, 51));
+        apply(new TrimLog(3000, 60));
+
+        assertThat(progress(3000, 2, 70, 40).gaps()).containsExactly(new Gap(51, 60, 500, 3000, 0));
+        assertThat(progress(3000, 3, 80, 75).gaps()).containsExactly(new Gap(51, 60, 500, 3000, 750));
+        assertThat(apply(new TrimLog(4000, 90)).gapsTotal()).isEqualTo(2);
+    }
+
+    @Test
+    void closedGapIsForgottenWhenItLeavesTheWindow() {
+        enable();
+        apply(new TrimLog(2, 60));
+        progress(2, 1, 80, 75);
+
+        BackupState later = progress(BackupState.WINDOW_DEFAULT.toMillis() + 751, 2, 90, 75);
+
+        assertThat(later.gaps()).isEmpty();
+        assertThat(later.gapsTotal()).isEqualTo(1);
+    }
+
+    @Test
+    void groupWithoutBackupStoresNothing() {
+        apply(new TrimLog(1, 1));
+
+        assertThat(state.backup().current()).isSameAs(BackupState.INITIAL);
+    }
+
+    @Test
+    void lateCommandsOfAnEarlierLeaderOrTimelineHaveNoEffect() {
+        enable();
+        BackupState current = progress(1, 5, 50, 0);
+
+        assertThat(progress(1, 4, 40, 0)).isEqualTo(current);
+        assertThat(apply(new BeginBackupTimeline(1, SECOND, 0))).isEqualTo(current);
+        assertThat(apply(new RecordBackupProgress(1, SECOND.id(), true, BackupProgress.NONE)))
+                .isEqualTo(current);
+    }
+
+    @Test
+    void onlyAResetLiftsTheFenceOfATakeOver() {
+        enable();
+        progress(1, 5, 50, 0);
+        apply(new RecordBackupProgress(1, FIRST.id(), true, BackupProgress.NONE));
+
+        for (Action action : List.of(Action.ENABLE, Action.DISABLE, Action.HAND_OVER, Action.CANCEL_HAND_OVER)) {
+            assertThat(configure(action).mode()).isEqualTo(Mode.TAKEN_OVER);
+        }
+        BackupState reset = configure(Action.RESET);
+
+        assertThat(reset.mode()).isEqualTo(Mode.ON);
+        assertThat(reset.timeline()).isEmpty();
+        assertThat(reset.parent()).contains(new Fork(FIRST.id(), 50, false));
+        assertThat(apply(new BeginBackupTimeline(1, SECOND, 50)).timeline()).isEmpty();
+        assertThat(apply(new BeginBackupTimeline(1, SECOND, 0)).timeline()).contains(SECOND);
+    }
+
+    @Test
+    void restoredGroupIsNotFencedByTheHandOverThatItReplayed() {
+        enable();
+        configure(Action.HAND_OVER);
+        Optional<Fork> end = Optional.of(new Fork(FIRST.id(), index, true));
+
+        state.backup().restored(end, 1);
+        BackupState takenOver = apply(new TrimLog(1, 0));
+        state.backup().restored(Optional.empty(), 1);
+        BackupState copy = apply(new TrimLog(1, 0));
+
+        assertThat(takenOver.mode()).isEqualTo(Mode.ON);
+        assertThat(takenOver.timeline()).isEmpty();
+        assertThat(takenOver.parent()).isEqualTo(end);
+        assertThat(copy.mode()).isEqualTo(Mode.OFF);
+    }
+}

@@ -1,0 +1,128 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.BackupGap;
+import io.argosy.proto.v1.BackupInfo;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Describes the continuous backup of each broker group. */
+public record DescribeBackup() implements ClusterQuery.Admin<ListResult<DescribeBackup.Row>> {
+
+    /**
+     * The backup of one broker group.
+     *
+     * @param fromLeader whether the leader reported it; only the leader knows the lag and the errors of the store
+     */
+    public record Row(String brokerGroup, BackupInfo backup, boolean fromLeader) {
+
+        /** Returns the state as the CLI shows it, such as {@code archiving} or {@code handed-over}. */
+        public String state() {
+            return backup.getState().name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+
+        /** Returns the age of the oldest committed entry that is not in the backup, if it is known. */
+        public Optional<Duration> lag() {
+            boolean archiving =
+                    backup.getState() != BackupInfo.State.OFF && backup.getState() != BackupInfo.State.TAKEN_OVER;
+            return fromLeader && archiving ? Optional.of(Duration.ofMillis(backup.getLagMillis())) : Optional.empty();
+        }
+
+        /** Returns a sentence for each problem and each gap. */
+        public List<String> details() {
+            List<String> lines = new ArrayList<>();
+            if (!backup.getProblem().isEmpty()) {
+                lines.add(backup.getProblem());
+            }
+            if (!backup.getDamage().isEmpty()) {
+                lines.add("the daily verification found a problem: " + backup.getDamage());
+            }
+            for (BackupGap gap : backup.getGapsList()) {
+                lines.add("gap: no time after " + time(gap.getFromMillis()).orElse("the start")
+                        + time(gap.getUntilMillis())
+                                .map(until -> " and before " + until)
+                                .orElse("")
+                        + " can be restored");
+            }
+            return lines.stream().map(ControlCharEscaper::shown).toList();
+        }
+    }
+
+    private static final OutputFields<BackupGap> GAP_FIELDS = new OutputFields<BackupGap>()
+            .json("firstIndex", BackupGap::getFirstIndex)
+            .json("lastIndex", BackupGap::getLastIndex)
+            .json("from", gap -> time(gap.getFromMillis()))
+            .json("until", gap -> time(gap.getUntilMillis()));
+
+    public static final OutputFields<Row> FIELDS = new OutputFields<Row>()
+            .both("BROKER GROUP", "brokerGroup", Row::brokerGroup)
+            .both("STATE", "state", Row::state)
+            .column("LAG", row -> row.lag().map(Durations::about))
+            .json("lagMillis", row -> row.lag().map(Duration::toMillis))
+            .json("lagBytes", row -> row.lag().map(known -> row.backup.getLagBytes()))
+            .both("RESTORABLE FROM", "restorableFrom", row -> firstWholeSecond(row.backup.getRestorableFromMillis()))
+            .json("archivedUntil", row -> time(row.backup.getArchivedMillis()))
+            .json("archivedIndex", row -> row.backup.getArchivedIndex())
+            .column("GAPS", row -> row.backup.getGapsCount())
+            .json("gaps", row -> GAP_FIELDS.array(row.backup.getGapsList()))
+            .column("SIZE", row -> TextFormatting.size(row.backup.getSizeBytes()))
+            .json("sizeBytes", row -> row.backup.getSizeBytes())
+            .json("windowMillis", row -> row.backup.getWindowMillis())
+            .jsonIfSet("url", row -> row.backup.getUrl())
+            .json("encrypted", row -> row.backup.getEncrypted())
+            .jsonIfSet("timeline", row -> row.backup.getTimeline())
+            .json("checkpoint", row -> time(row.backup.getCheckpointMillis()))
+            .json("verified", row -> time(row.backup.getVerifiedMillis()))
+            .jsonIfSet("damage", row -> row.backup.getDamage())
+            .jsonIfSet("problem", row -> row.backup.getProblem());
+
+    private static Optional<String> time(long millis) {
+        return millis == 0
+                ? Optional.empty()
+                : Optional.of(Instant.ofEpochMilli(millis).toString());
+    }
+
+    /** Rounds up, so that the time that the user sees is restorable. */
+    private static Optional<String> firstWholeSecond(long millis) {
+        return millis == 0
+                ? Optional.empty()
+                : Optional.of(Instant.ofEpochMilli(millis + 999)
+                        .truncatedTo(ChronoUnit.SECONDS)
+                        .toString());
+    }
+
+    /** Returns the backup of one broker group as its leader knows it, or as a follower does if there is no leader. */
+    public static Row of(AdminClient admin, Group group) {
+        DescribeReplicaResponse first = admin.describe(group);
+        DescribeReplicaResponse replica = isLeader(first)
+                ? first
+                : admin.describeEach(group).stream()
+                        .flatMap(result -> result.answer().stream())
+                        .filter(DescribeBackup::isLeader)
+                        .findFirst()
+                        .orElse(first);
+        return new Row(group.name(), replica.getBackup(), isLeader(replica));
+    }
+
+    private static boolean isLeader(DescribeReplicaResponse replica) {
+        return replica.getLeaderId() == replica.getReplicaId();
+    }
+
+    @Override
+    public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
+        return new ListResult<>(
+                "Backup", each.list(admin, group -> List.of(of(admin, group)), (row, name) -> row), FIELDS);
+    }
+}
