@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Downloads the optional tools of the tests into target/tools. Nothing is installed outside that directory.
 # The tests themselves download none of these tools: a test whose tool is missing is skipped.
-# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [chromium]    (default: all)
+# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [chromium]    (default: all)
 # Exits with code 1 if a tool is missing afterwards.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -41,6 +41,18 @@ setup_promtool() {
   rm prometheus_*.deb
 }
 
+# Only unpacks Debian's package of HAProxy and the libraries that a base system lacks.
+setup_haproxy() {
+  if has haproxy || [ -x "$tools/haproxy/usr/sbin/haproxy" ]; then return 0; fi
+  mkdir -p "$tools/haproxy"
+  cd "$tools/haproxy"
+  apt-cache show haproxy >/dev/null || { [ "$(id -u)" = 0 ] && apt-get update; }
+  # shellcheck disable=SC2046
+  apt-get download haproxy $(apt-cache depends --recurse --important haproxy | grep -E '^lib(lua|opentracing|jemalloc)')
+  for package in *.deb; do dpkg-deb -x "$package" .; done
+  rm -- *.deb
+}
+
 setup_chromium() {
   has chromium || has chromium-browser || has google-chrome || has chrome || {
     echo "Install Chromium with the system's package manager (Debian: apt-get install chromium)."
@@ -48,11 +60,11 @@ setup_chromium() {
   }
 }
 
-[ $# -gt 0 ] || set -- node-client python-client promtool chromium
+[ $# -gt 0 ] || set -- node-client python-client promtool haproxy chromium
 status=0
 for tool in "$@"; do
   declare -F "setup_${tool//-/_}" >/dev/null || {
-    echo "Unknown tool '$tool': use node-client, python-client, promtool or chromium." >&2
+    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy or chromium." >&2
     exit 2
   }
   # In the background, because a function that is called as a condition ignores errexit.
