@@ -18,16 +18,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The entry point of the broker process. Its arguments are {@code --config FILE} and overrides of individual
  * configuration keys.
  */
 public final class BrokerMain {
-
-    private static final Logger log = LoggerFactory.getLogger(BrokerMain.class);
 
     private BrokerMain() {}
 
@@ -42,10 +38,6 @@ public final class BrokerMain {
      * @param clock the wall clock
      */
     public static void run(String[] args, Disk disk, InstantSource clock) {
-        // Only log an uncaught error, which ends just its own thread. The threads whose failure would endanger the
-        // replicated state catch their errors and halt the process themselves.
-        Thread.setDefaultUncaughtExceptionHandler((thread, failure) ->
-                log.error("thread terminated by an uncaught error thread={}", thread.getName(), failure));
         new ServerLauncher("broker", BrokerConfigKeys.ALL, config -> {
                     BrokerConfig bound = BrokerConfigKeys.configOf(config);
                     // Load the cluster secret and the certificates now, so that a dry run with --check reports the same

@@ -5,10 +5,13 @@ import io.argosy.server.config.ConfigHelpText;
 import io.argosy.server.config.ConfigKey;
 import io.argosy.server.config.ResolvedConfig;
 import io.argosy.server.config.ServerArguments;
+import io.argosy.server.logging.JavaLoggingBridge;
+import io.argosy.server.logging.LogFormat;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -81,6 +84,11 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
      * still running.
      */
     public void run(String[] args) {
+        JavaLoggingBridge.install();
+        // Only log an uncaught error, which ends just its own thread. The threads whose failure would endanger the
+        // replicated state catch their errors and halt the process themselves.
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) ->
+                log.error("thread terminated by an uncaught error thread={}", thread.getName(), failure));
         StartResult started = start(List.of(args), System.getenv(), System.out, System.err);
         if (started.server().isEmpty()) {
             System.exit(started.exitCode().value());
@@ -98,7 +106,15 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
     record StartResult(ExitCode exitCode, Optional<AutoCloseable> server) {}
 
     StartResult start(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {
+        String formatName = environment.getOrDefault(LogFormat.VARIABLE, "");
+        Optional<LogFormat> format = LogFormat.parse(formatName);
+        // A log collector that expects JSON must also be able to parse the reason why the server did not start.
+        Consumer<String> report = format.equals(Optional.of(LogFormat.JSON)) ? log::error : err::println;
         try {
+            if (format.isEmpty()) {
+                throw new ConfigException(
+                        List.of(LogFormat.VARIABLE + ": unknown format '" + formatName + "' (allowed: text or json)"));
+            }
             ServerArguments arguments = ServerArguments.parse(args);
             if (arguments.help()) {
                 out.print(usage());
@@ -132,16 +148,17 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
             starter.warnings().forEach(log::warn);
             return new StartResult(ExitCode.OK, Optional.of(starter.start(() -> arguments.load(keys, environment))));
         } catch (ConfigException e) {
-            err.println("The " + name + " cannot start, its configuration is invalid:");
-            e.problems().forEach(problem -> err.println("  " + problem));
+            String indent = System.lineSeparator() + "  ";
+            report.accept("The " + name + " cannot start, its configuration is invalid:" + indent
+                    + String.join(indent, e.problems()));
             return ended(ExitCode.BAD_CONFIGURATION);
         } catch (ServerStartException e) {
             log.debug("start failed", e);
-            err.println("The " + name + " cannot start: " + e.getMessage());
+            report.accept("The " + name + " cannot start: " + e.getMessage());
             return ended(e.exitCode());
         } catch (RuntimeException | Error e) {
             log.error("start failed", e);
-            err.println("The " + name + " cannot start: " + describe(e));
+            report.accept("The " + name + " cannot start: " + describe(e));
             return ended(ExitCode.START_FAILED);
         }
     }

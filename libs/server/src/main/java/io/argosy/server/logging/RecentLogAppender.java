@@ -1,0 +1,66 @@
+package io.argosy.server.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.AppenderBase;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the latest log events in memory, for support bundles. Debug events are not kept, because they describe single
+ * messages. Neither are the texts of libraries, which can quote a client's request.
+ */
+public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
+
+    /** The appender's name in {@code logback.xml}. */
+    public static final String NAME = "recent";
+
+    static final int EVENTS_MAX = 2000;
+    static final int CHARS_MAX = 1 << 20;
+
+    // Guarded by this.
+    private final Deque<String> events = new ArrayDeque<>();
+    private int chars;
+
+    /** Returns the kept events of this process, oldest first; empty if its Logback configuration keeps none. */
+    public static Optional<String> ofProcess() {
+        return LoggerFactory.getILoggerFactory() instanceof LoggerContext loggers
+                        && loggers.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(NAME)
+                                instanceof RecentLogAppender appender
+                ? Optional.of(appender.text())
+                : Optional.empty();
+    }
+
+    synchronized String text() {
+        return String.join("", events);
+    }
+
+    @Override
+    protected synchronized void append(ILoggingEvent event) {
+        if (!event.getLevel().isGreaterOrEqual(Level.INFO)) {
+            return;
+        }
+        String text = event.getInstant() + " " + event.getLevel() + " [" + event.getThreadName() + "] "
+                + event.getLoggerName() + " - " + details(event);
+        events.add(text);
+        chars += text.length();
+        while (events.size() > EVENTS_MAX || chars > CHARS_MAX) {
+            chars -= events.remove().length();
+        }
+    }
+
+    private static String details(ILoggingEvent event) {
+        if (!event.getLoggerName().startsWith("io.argosy.")) {
+            return "(the text of a library is omitted)\n";
+        }
+        String message = String.valueOf(event.getFormattedMessage()).replace('\n', ' ') + "\n";
+        return event.getThrowableProxy() == null
+                ? message
+                : message + ThrowableProxyUtil.asString(event.getThrowableProxy());
+    }
+}

@@ -1,0 +1,70 @@
+package io.argosy.server.logging;
+
+import ch.qos.logback.classic.PatternLayout;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.HexFormat;
+import java.util.Locale;
+
+/**
+ * Formats a log event with the configured pattern, or as one line of JSON. Logback's own JSON encoder is not used,
+ * because it writes the time as a number, and the message under another name than log collectors expect.
+ */
+public final class ServerLogLayout extends PatternLayout {
+
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern(
+                    "yyyy-MM-dd'T'HH:mm:ss.SSSXXX", Locale.ROOT)
+            .withZone(ZoneOffset.UTC);
+
+    private LogFormat format = LogFormat.TEXT;
+
+    /** Called by Logback. An unknown name selects text, in which the launcher then reports the mistake. */
+    public void setFormat(String name) {
+        format = LogFormat.parse(name).orElse(LogFormat.TEXT);
+    }
+
+    @Override
+    public String doLayout(ILoggingEvent event) {
+        return format == LogFormat.JSON ? json(event) : super.doLayout(event);
+    }
+
+    /** Returns the event as a JSON object, followed by a line break. */
+    private static String json(ILoggingEvent event) {
+        StringBuilder line = new StringBuilder(256);
+        field(line.append('{'), "time", TIME.format(event.getInstant()));
+        field(line.append(','), "level", event.getLevel().toString());
+        field(line.append(','), "thread", event.getThreadName());
+        field(line.append(','), "logger", event.getLoggerName());
+        field(line.append(','), "message", String.valueOf(event.getFormattedMessage()));
+        if (event.getThrowableProxy() != null) {
+            field(line.append(','), "exception", ThrowableProxyUtil.asString(event.getThrowableProxy()));
+        }
+        return line.append("}\n").toString();
+    }
+
+    /**
+     * Appends a field. Everything but printable ASCII is escaped, so that the line is valid in any locale, and a
+     * client's text can neither start a new line nor control a terminal.
+     */
+    private static void field(StringBuilder line, String name, String value) {
+        line.append('"').append(name).append("\":\"");
+        for (int i = 0; i < value.length(); i++) {
+            char c = value.charAt(i);
+            switch (c) {
+                case '"', '\\' -> line.append('\\').append(c);
+                case '\n' -> line.append("\\n");
+                case '\t' -> line.append("\\t");
+                default -> {
+                    if (c >= ' ' && c <= '~') {
+                        line.append(c);
+                    } else {
+                        line.append("\\u").append(HexFormat.of().toHexDigits(c));
+                    }
+                }
+            }
+        }
+        line.append('"');
+    }
+}
