@@ -20,6 +20,10 @@ import java.util.Optional;
  */
 public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
 
+    /** The explanation for a client whose message is missing because its broker group was restored from a backup. */
+    public static final String NOT_RESTORED =
+            "the broker group was restored from a backup to a time before the message was sent";
+
     public RecallHandle(String brokerGroup, int topicId, PendingReleaseCondition until, long ticket, String messageId) {
         this(brokerGroup, topicId, until.code(), ticket, messageId);
     }

@@ -11,6 +11,7 @@ import io.argosy.broker.state.queue.CompactBatchApplier;
 import io.argosy.broker.state.queue.PublishApplier;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
+import io.argosy.broker.state.restore.RestoreApplier;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.StateStore;
@@ -34,7 +35,8 @@ public record ReplicatedState(
         ClusterSettingsApplier settings,
         AuditLog changes,
         ConsumerMetadataTable consumers,
-        BackupTable backup) {
+        BackupTable backup,
+        RestoreApplier restores) {
 
     /** Creates all appliers and loads their persisted state from the store. */
     public static ReplicatedState of(StateStore store) {
@@ -60,13 +62,16 @@ public record ReplicatedState(
         ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
         BackupTable backup = new BackupTable(store);
         queues.onTrim(backup::trimmed);
+        RestoreApplier restores = new RestoreApplier(store, progress, backup);
+        waiting.numberTicketsWith(restores::tickets);
+        queues.suspendExpiryWhile(restores::suspendsExpiry);
         BrokerStateMachine machine = new BrokerStateMachine(
                 store,
                 List.of(
                         features, topics, queues, published, compact, progress, released, waiting, settings, changes,
-                        consumers, backup));
+                        consumers, backup, restores));
         return new ReplicatedState(
                 machine, features, topics, queues, published, compact, progress, released, waiting, settings, changes,
-                consumers, backup);
+                consumers, backup, restores);
     }
 }

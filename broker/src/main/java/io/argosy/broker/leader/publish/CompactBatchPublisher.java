@@ -314,7 +314,10 @@ public record CompactBatchPublisher(
                                 .encode()
                         : payload,
                 PublishOutcome.class,
-                outcome -> outcome.then(stored -> stored(topic, stored)).complete(completion));
+                outcome -> outcome.then(stored -> stored(topic, stored))
+                        .then(first -> new Outcome.Done<>(
+                                batch.isPending() ? delays.waiting().tickets().toClient(first) : first))
+                        .complete(completion));
     }
 
     /**

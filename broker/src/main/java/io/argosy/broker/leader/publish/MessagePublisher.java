@@ -337,8 +337,10 @@ public final class MessagePublisher implements Publisher {
          * transaction ID, and a delayed message gets the handle with which the producer can cancel it.
          */
         private void waits(IncomingMessage message, PendingReleaseCondition until, TopicView topic, long ticket) {
+            long clientTicket = delays.waiting().tickets().toClient(ticket);
             Optional<String> name = Optional.of(
-                    new RecallHandle(delays.brokerGroup(), topic.topicId(), until, ticket, message.id()).encode());
+                    new RecallHandle(delays.brokerGroup(), topic.topicId(), until, clientTicket, message.id())
+                            .encode());
             if (until instanceof PendingReleaseCondition.Commit) {
                 message.transactionId = name;
             } else {

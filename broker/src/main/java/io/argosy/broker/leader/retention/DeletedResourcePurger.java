@@ -56,6 +56,9 @@ public final class DeletedResourcePurger {
             return;
         }
         lookedMillis = now;
+        if (state.restores().suspendsExpiry(now)) {
+            return;
+        }
         state.topics()
                 .deleted()
                 .takeWhile(topic -> topic.deletedUntilMillis() <= now)

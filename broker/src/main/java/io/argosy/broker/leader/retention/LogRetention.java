@@ -383,7 +383,7 @@ public final class LogRetention implements WriteGate {
      */
     private long byAge(RaftStatus status, long nowMillis) {
         Optional<RetentionRange> range = topics.retentions(nowMillis);
-        if (range.isEmpty()) {
+        if (range.isEmpty() || queues.isExpirySuspended(nowMillis)) {
             return 0;
         }
         long cutoffMillis = nowMillis - range.get().longest().toMillis();

@@ -31,7 +31,11 @@ public record DelayedMessageRecaller(
                             + delays.brokerGroup());
         }
         uses.requirePublish(caller, known.topicId());
-        CancelPendingMessage command = new CancelPendingMessage(clock.millis(), known.ticket(), known.topicId());
+        long ticket = delays.waiting()
+                .tickets()
+                .fromClient(known.ticket())
+                .orElseThrow(() -> new BrokerError(ErrorCode.NOT_FOUND, RecallHandle.NOT_RESTORED));
+        CancelPendingMessage command = new CancelPendingMessage(clock.millis(), ticket, known.topicId());
         proposals.propose(command, CancelResult.class, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<CancelResult> done) {
                 answer(completion, known, done.result(), clock.millis());

@@ -73,6 +73,7 @@ public final class TransactionCheckScheduler
 
     private final String brokerGroup;
     private final LeadershipView leadership;
+    private final PendingMessageTable waiting;
     private final PendingMessageReader bodies;
     private final TopicCatalog topics;
     private final DeliveredMessageEncoder encoder;
@@ -100,6 +101,7 @@ public final class TransactionCheckScheduler
             ScheduledTaskThread timer) {
         this.brokerGroup = brokerGroup;
         this.leadership = leadership;
+        this.waiting = waiting;
         this.bodies = bodies;
         this.topics = topics;
         this.encoder = encoder;
@@ -249,7 +251,11 @@ public final class TransactionCheckScheduler
                             encoder.message(half.bytes(), facts).asReadOnlyByteBuffer())
                     .putProperty(CHECK_TIMES, Integer.toString(checks(half) + 1));
             RecallHandle id = new RecallHandle(
-                    brokerGroup, half.topicId(), new PendingReleaseCondition.Commit(), half.ticket(), message.id());
+                    brokerGroup,
+                    half.topicId(),
+                    new PendingReleaseCondition.Commit(),
+                    waiting.tickets().toClient(half.ticket()),
+                    message.id());
             ByteBuffer command = checkEncoder.encode(message.serialize(), id.encode());
             return Optional.of(ProducerQuestion.newBuilder()
                     .setNumber(half.ticket())

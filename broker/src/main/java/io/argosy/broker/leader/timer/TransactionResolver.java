@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -104,11 +105,16 @@ public final class TransactionResolver {
             answer.accept(EndResult.ELSEWHERE);
             return;
         }
+        OptionalLong ticket = waiting.tickets().fromClient(id.ticket());
+        if (ticket.isEmpty()) {
+            answer.accept(EndResult.UNKNOWN_TRANSACTION);
+            return;
+        }
         boolean full;
         synchronized (this) {
             full = queued.size() == QUEUED_MAX;
             if (!full) {
-                queued.add(new End(new Decision(id.topicId(), id.ticket(), commit), answer));
+                queued.add(new End(new Decision(id.topicId(), ticket.getAsLong(), commit), answer));
                 if (rounds == ROUNDS_MAX) {
                     return;
                 }
@@ -150,13 +156,15 @@ public final class TransactionResolver {
      * every message, falls back to committing each transaction individually.
      */
     private void commitWhole(TicketRange run, ObjIntConsumer<EndResult> answer, Runnable singly) {
-        Optional<CompactBatch> batch = wholeBatch(run);
+        OptionalLong firstTicket = waiting.tickets().fromClient(run.firstTicket());
+        Optional<CompactBatch> batch =
+                firstTicket.isPresent() ? wholeBatch(run, firstTicket.getAsLong()) : Optional.empty();
         if (batch.isEmpty()) {
             singly.run();
             return;
         }
         proposals.propose(
-                new ReleasePendingBatch(clock.millis(), run.firstTicket(), batch.get()),
+                new ReleasePendingBatch(clock.millis(), firstTicket.getAsLong(), batch.get()),
                 Integer.class,
                 outcome -> workers.execute(() -> {
                     if (outcome instanceof CommandProposer.Outcome.Done<Integer> waited
@@ -169,9 +177,9 @@ public final class TransactionResolver {
                 }));
     }
 
-    private Optional<CompactBatch> wholeBatch(TicketRange run) {
+    private Optional<CompactBatch> wholeBatch(TicketRange run, long firstTicket) {
         try {
-            return waiting.find(run.firstTicket())
+            return waiting.find(firstTicket)
                     .filter(first -> first.state() == PendingMessage.State.HALF
                             && first.topicId() == run.topicId()
                             && first.isInLog()
@@ -181,7 +189,7 @@ public final class TransactionResolver {
         } catch (RuntimeException e) {
             // Fall back to ending each transaction separately. That succeeds if retention has moved the messages to the
             // state store, and otherwise reports this error.
-            log.debug("a batch cannot be released unchanged ticket={}", run.firstTicket(), e);
+            log.debug("a batch cannot be released unchanged ticket={}", firstTicket, e);
             return Optional.empty();
         }
     }

@@ -18,6 +18,7 @@ import io.argosy.proto.v1.TimerInfo;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
@@ -90,7 +91,11 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
             info.addAllKeys(content.keys());
         }
         RecallHandle handle = new RecallHandle(
-                parts.groupName(), message.topicId(), message.dueMillis(), message.ticket(), content.id());
+                parts.groupName(),
+                message.topicId(),
+                message.dueMillis(),
+                parts.state().pending().tickets().toClient(message.ticket()),
+                content.id());
         return info.setMessageId(content.label())
                 .setRecallHandle(handle.encode())
                 .build();
@@ -127,10 +132,19 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
                     + ": select that broker group with --broker-group"));
             return;
         }
+        call.onLeader(() -> recallHere(known, call));
+    }
+
+    private void recallHere(RecallHandle handle, AdminCall<RecallTimerResponse> call) {
+        OptionalLong ticket = parts.state().pending().tickets().fromClient(handle.ticket());
+        if (ticket.isEmpty()) {
+            call.end(AdminResponses.notFound("message " + handle.messageId() + ": " + RecallHandle.NOT_RESTORED));
+            return;
+        }
         call.change(
-                new CancelPendingMessage(clock.millis(), known.ticket(), known.topicId()),
+                new CancelPendingMessage(clock.millis(), ticket.getAsLong(), handle.topicId()),
                 CancelResult.class,
-                withdrawal -> recalled(known, withdrawal, clock.millis()));
+                withdrawal -> recalled(handle, withdrawal, clock.millis()));
     }
 
     private static RecallTimerResponse recalled(RecallHandle handle, CancelResult withdrawal, long nowMillis) {

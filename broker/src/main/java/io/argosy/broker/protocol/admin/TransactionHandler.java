@@ -76,9 +76,13 @@ record TransactionHandler(AdminDependencies parts, InstantSource clock) {
                 .setChecks(parts.askedTransactions().checks(half))
                 .setNextCheckMillis(parts.askedTransactions().nextCheckMillis(half))
                 .setParked(parked)
-                .setTransactionId(
-                        new RecallHandle(parts.groupName(), half.topicId(), new Commit(), half.ticket(), content.id())
-                                .encode())
+                .setTransactionId(new RecallHandle(
+                                parts.groupName(),
+                                half.topicId(),
+                                new Commit(),
+                                parts.state().pending().tickets().toClient(half.ticket()),
+                                content.id())
+                        .encode())
                 .build();
     }
 

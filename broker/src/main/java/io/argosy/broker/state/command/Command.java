@@ -95,7 +95,9 @@ public interface Command {
         /** Records how far the backup has come, or that another broker group has taken it over. */
         BACKUP_PROGRESS(29),
         /** Begins a new timeline of the backup. */
-        BACKUP_TIMELINE(30);
+        BACKUP_TIMELINE(30),
+        /** Follows the last entry that was restored from a backup, and invalidates later receipt handles and tickets. */
+        RESTORED(31);
 
         private final byte code;
 

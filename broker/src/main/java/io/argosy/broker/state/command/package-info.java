@@ -223,6 +223,13 @@
  * inheritedIndex       50          8
  * </pre>
  *
+ * RESTORED ({@link io.argosy.broker.state.command.MarkRestored}), from feature level 15 on:
+ *
+ * <pre>
+ * ticketShift          10          8
+ * continuedTimeline    18         16  absent for a copy
+ * </pre>
+ *
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP and FORGET_TOPIC are laid out in
  * {@code io.argosy.broker.state.group}.
  */

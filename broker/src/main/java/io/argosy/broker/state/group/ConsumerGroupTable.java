@@ -105,6 +105,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final List<Integer> purged = new ArrayList<>();
     private final Set<RemovedTopic> forgotten = new LinkedHashSet<>();
     private boolean firstAtLevel11Unwritten;
+    private boolean countersUnwritten;
 
     private record RemovedTopic(int groupId, int topicId) {}
 
@@ -143,6 +144,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         purged.clear();
         forgotten.clear();
         firstAtLevel11Unwritten = false;
+        countersUnwritten = false;
         settingsChanges++;
         load(store);
     }
@@ -522,7 +524,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         // deleted one.
         vacated.forEach(group -> ConsumerProgressStore.deleteRow(batch, group));
         purged.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
-        if (!vacated.isEmpty()) {
+        if (!vacated.isEmpty() || countersUnwritten) {
+            countersUnwritten = false;
             ConsumerProgressStore.putCounters(batch, new ConsumerProgressStore.GroupCounters(lastGroupId, handlesFrom));
         }
         vacated.clear();
@@ -574,6 +577,39 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 });
             }
         }
+    }
+
+    /**
+     * Invalidates the receipt handles of all consumer groups whose nonce is below the given one, after a restore from a
+     * backup. The messages that were in flight are redelivered at once, without using up a delivery attempt. Applier
+     * thread only.
+     */
+    public synchronized void invalidateHandles(long belowNonce, long entryTimeMillis) {
+        handlesFrom = Math.max(handlesFrom, belowNonce);
+        countersUnwritten = true;
+        stored().forEach(group -> {
+            StoredGroup old = group.stored;
+            group.stored = new StoredGroup(
+                    old.name(),
+                    old.groupId(),
+                    old.createdMillis(),
+                    handlesFrom,
+                    old.settings(),
+                    old.deletedUntilMillis());
+            unwritten.add(group);
+            group.topics.values().forEach(queues -> queues.values().forEach(queue -> release(queue, entryTimeMillis)));
+        });
+    }
+
+    private void release(AppliedQueue queue, long entryTimeMillis) {
+        new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
+            if (!lease.clientId().isEmpty()) {
+                Lease ended =
+                        lease.isStale() ? lease.visibleAt(entryTimeMillis) : lease.released(false, entryTimeMillis);
+                queue.apply(new ProgressChange.Leased(offset, 1, ended), entryTimeMillis, ends);
+                touched.add(queue);
+            }
+        });
     }
 
     /**

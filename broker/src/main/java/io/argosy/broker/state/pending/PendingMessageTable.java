@@ -27,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -64,6 +65,7 @@ public final class PendingMessageTable implements CommandApplier {
     private final PendingEntryTable entries;
     private final List<LongConsumer> listeners = new CopyOnWriteArrayList<>();
     private volatile Totals totals = new Totals(0, 0);
+    private volatile Supplier<TicketNumbering> tickets = () -> TicketNumbering.UNCHANGED;
 
     // The per-message rows that have changed but are not written to the store yet. Later log entries that are applied
     // in the same batch must see these changes.
@@ -92,7 +94,17 @@ public final class PendingMessageTable implements CommandApplier {
                 .orElse(new Totals(0, 0));
     }
 
+    /** Sets the source of {@link #tickets}. Call this before the first entry is applied. */
+    public void numberTicketsWith(Supplier<TicketNumbering> numbering) {
+        tickets = numbering;
+    }
+
     // The following methods may be called on any thread.
+
+    /** Returns the conversion that every ticket needs when it is given to a client or received from one. */
+    public TicketNumbering tickets() {
+        return tickets.get();
+    }
 
     public Totals totals() {
         return totals;

@@ -21,6 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongBinaryOperator;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +63,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * all messages that it covers have become visible, so this field may be ahead of {@link #trim}.
      */
     private TrimPoint sequencedTrim;
+
+    private LongPredicate expirySuspended = millis -> false;
 
     private int[] touched = new int[16];
     private int touchedCount;
@@ -130,7 +133,20 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         trimListener = listener;
     }
 
+    /**
+     * Sets the test for the times at which a trim deletes no message because of its age. Call this before the first
+     * entry is applied.
+     */
+    public void suspendExpiryWhile(LongPredicate suspendedAtMillis) {
+        expirySuspended = suspendedAtMillis;
+    }
+
     // The following methods may be called on any thread.
+
+    /** Returns whether no message expires by age at the given time; see {@link #suspendExpiryWhile}. */
+    public boolean isExpirySuspended(long millis) {
+        return expirySuspended.test(millis);
+    }
 
     /** Returns the number of messages appended since this process started. */
     public long appended() {
@@ -161,7 +177,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * messages that are expired at the given time.
      */
     public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
-        TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), Math.max(trim.timeMillis, timeMillis), 0);
+        long expiryMillis = expirySuspended.test(timeMillis) ? trim.timeMillis : Math.max(trim.timeMillis, timeMillis);
+        TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), expiryMillis, 0);
         return firstLive(topicId, queueId, minOffset(topicId, queueId), maxOffset(topicId, queueId), then);
     }
 
@@ -528,8 +545,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // stored after it.
         long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, Math.min(command.upToIndex(), entry.index()));
         trimListener.trimmed(sequencedTrim.logIndex, upTo, entryTimeMillis);
+        long expiryMillis = expirySuspended.test(entryTimeMillis) ? sequencedTrim.timeMillis : entryTimeMillis;
         sequencedTrim =
-                new TrimPoint(Math.max(sequencedTrim.logIndex, upTo), entryTimeMillis, sequencedTrim.generation + 1);
+                new TrimPoint(Math.max(sequencedTrim.logIndex, upTo), expiryMillis, sequencedTrim.generation + 1);
         trimChanged = true;
         return NO_RESULT;
     }

@@ -94,6 +94,17 @@ class CommandsTest {
         assertThat(RecordBackupProgress.decode(progress.encode())).isEqualTo(progress);
     }
 
+    @Test
+    void restoredHasItsLayout() {
+        MarkRestored copy = new MarkRestored(1, 2, Optional.empty());
+        MarkRestored takeOver = new MarkRestored(1, 2, Optional.of(new UUID(3, 4)));
+
+        assertThat(hex(copy.encode())).isEqualTo("1f01" + longs(1, 2));
+        assertThat(hex(takeOver.encode())).isEqualTo("1f01" + longs(1, 2, 3, 4));
+        assertThat(MarkRestored.decode(copy.encode())).isEqualTo(copy);
+        assertThat(MarkRestored.decode(takeOver.encode())).isEqualTo(takeOver);
+    }
+
     private static String longs(long... values) {
         return LongStream.of(values).mapToObj("%016x"::formatted).collect(Collectors.joining());
     }
@@ -279,6 +290,6 @@ class CommandsTest {
                 .extracting(kind -> (int) kind.code())
                 .containsExactly(
                         1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27, 28,
-                        29, 30);
+                        29, 30, 31);
     }
 }

@@ -18,6 +18,7 @@ import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
 import io.argosy.broker.state.command.ExpirePendingOutcomes;
 import io.argosy.broker.state.command.ExtendTopicToBrokerGroup;
+import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishMultiQueue;
@@ -319,6 +320,11 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             + RecordBackupProgress.decode(payload).progress().archivedIndex();
                 case BACKUP_TIMELINE ->
                     "timeline=" + BeginBackupTimeline.decode(payload).timeline().id();
+                case RESTORED ->
+                    MarkRestored.decode(payload)
+                            .continuedTimeline()
+                            .map(timeline -> "take-over of timeline=" + timeline)
+                            .orElse("copy");
                 case FORGET_TOPIC -> {
                     DeleteTopicProgress forget = DeleteTopicProgress.decode(payload);
                     body.put("consumerGroup", forget.group()).put("topicId", forget.topicId());

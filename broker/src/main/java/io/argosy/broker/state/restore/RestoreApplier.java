@@ -1,0 +1,101 @@
+package io.argosy.broker.state.restore;
+
+import io.argosy.broker.state.backup.BackupState.Fork;
+import io.argosy.broker.state.backup.BackupTable;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.pending.TicketNumbering;
+import io.argosy.broker.state.store.CommandApplier;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Set;
+
+/**
+ * Applies the RESTORED command: invalidates the receipt handles and tickets of the original broker group, suspends
+ * expiry by age, and continues or turns off the backup. The applier thread writes; any thread may read.
+ *
+ * <p>The state is stored in {@link Family#META} under {@code restores}: the end of the suspension in epoch milliseconds
+ * (8 bytes), followed by the last restored index (8) and the ticket shift (8) of each restore.
+ */
+public final class RestoreApplier implements CommandApplier {
+
+    /** How long nothing expires by age after a restore. All replicas must use the same value. */
+    public static final Duration EXPIRY_SUSPENSION = Duration.ofHours(24);
+
+    private static final byte[] KEY = "restores".getBytes(StandardCharsets.US_ASCII);
+
+    private final ConsumerGroupTable progress;
+    private final BackupTable backup;
+    private volatile TicketNumbering tickets = TicketNumbering.UNCHANGED;
+    private volatile long expiryResumesMillis;
+    private boolean changed;
+
+    /** Loads the persisted state from the store. */
+    public RestoreApplier(StateStore store, ConsumerGroupTable progress, BackupTable backup) {
+        this.progress = progress;
+        this.backup = backup;
+        reload(store);
+    }
+
+    @Override
+    public void reload(StateStore store) {
+        ByteBuffer stored = ByteBuffer.wrap(store.get(Family.META, KEY).orElseGet(() -> new byte[8]));
+        expiryResumesMillis = stored.getLong();
+        TicketNumbering loaded = TicketNumbering.UNCHANGED;
+        while (stored.hasRemaining()) {
+            loaded = loaded.with(new TicketNumbering.Skip(stored.getLong(), stored.getLong()));
+        }
+        tickets = loaded;
+        changed = false;
+    }
+
+    public TicketNumbering tickets() {
+        return tickets;
+    }
+
+    /**
+     * Returns whether messages and soft-deleted resources are kept at the given time regardless of their age, because
+     * the broker group was restored shortly before.
+     */
+    public boolean suspendsExpiry(long millis) {
+        return millis < expiryResumesMillis;
+    }
+
+    @Override
+    public Set<Command.Kind> kinds() {
+        return Set.of(Command.Kind.RESTORED);
+    }
+
+    @Override
+    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        MarkRestored command = MarkRestored.decode(payload);
+        long lastRestoredIndex = entry.index() - 1;
+        // The upper half of a receipt handle's nonce is the term of its leader, and this entry's term is above all
+        // terms
+        // of the original group.
+        progress.invalidateHandles(entry.term() << 32, entryTimeMillis);
+        tickets = tickets.with(new TicketNumbering.Skip(lastRestoredIndex, command.ticketShift()));
+        expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();
+        backup.restored(
+                command.continuedTimeline().map(timeline -> new Fork(timeline, lastRestoredIndex, true)),
+                entryTimeMillis);
+        changed = true;
+        return NO_RESULT;
+    }
+
+    @Override
+    public void index(StateStore.Batch batch) {
+        if (changed) {
+            changed = false;
+            ByteBuffer value =
+                    ByteBuffer.allocate(8 + 16 * tickets.skips().size()).putLong(expiryResumesMillis);
+            tickets.skips().forEach(skip -> value.putLong(skip.afterIndex()).putLong(skip.indexes()));
+            batch.put(Family.META, KEY, value.array());
+        }
+    }
+}

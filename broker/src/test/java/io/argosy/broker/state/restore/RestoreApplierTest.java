@@ -1,0 +1,138 @@
+package io.argosy.broker.state.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.TicketNumbering;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class RestoreApplierTest {
+
+    private static final long DAY = Duration.ofDays(1).toMillis();
+    private static final long NEW_TERM = 70_000;
+
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private ReplicatedState state = ReplicatedState.of(store);
+    private long index;
+    private long term = 1;
+    private int topicId;
+
+    @BeforeEach
+    void createTopic() {
+        apply(new CreateTopic(DAY, "orders", 1, Duration.ofDays(1)));
+        topicId = state.topics().topic("orders").orElseThrow().topicId();
+    }
+
+    private void apply(Command command) {
+        state.machine().apply(List.of(LogEntry.of(++index, term, EntryType.COMMAND, command.encode())));
+    }
+
+    /** Restores at the current index, and restarts the replica, so that every test also checks the stored state. */
+    private void restore(long nowMillis, long ticketShift) {
+        term += NEW_TERM;
+        apply(new MarkRestored(nowMillis, ticketShift, Optional.empty()));
+        state = ReplicatedState.of(store);
+    }
+
+    private void publish(long nowMillis) {
+        apply(new PublishBatch.Builder(topicId, 0, nowMillis, PublishBatch.ClientHash.NONE, 1, 3)
+                .add(ByteBuffer.allocate(3), 0, 3, 0)
+                .build());
+    }
+
+    @Test
+    void messagesInFlightAreReleasedAndRetryDelaysAreKept() {
+        GroupQueueKey queue = new GroupQueueKey("billing", topicId, 0);
+        Lease inFlight = new Lease(2, 9 * DAY, 1L << 32 | 1, "client", 0, true);
+        Lease awaitsRetry = new Lease(1, 9 * DAY, 1L << 32 | 2, "", 0, false);
+        apply(new UpdateConsumerProgress(
+                DAY,
+                List.of("billing"),
+                List.of(
+                        new QueueChange(queue, new ProgressChange.Opened(0)),
+                        new QueueChange(queue, new ProgressChange.Leased(0, 1, inFlight)),
+                        new QueueChange(queue, new ProgressChange.Leased(1, 1, awaitsRetry)))));
+
+        restore(2 * DAY, 1000);
+
+        var progress = state.progress().copyOf(queue).orElseThrow();
+        assertThat(progress.lease(0)).contains(new Lease(1, 2 * DAY, inFlight.nonce(), "", 0, false));
+        assertThat(progress.lease(1)).contains(awaitsRetry);
+        assertThat(state.progress().handlesFrom("billing")).isEqualTo(term << 32);
+    }
+
+    @Test
+    void handlesOfAConsumerGroupThatWasCreatedAfterTheRestorePointAreInvalid() {
+        restore(2 * DAY, 1000);
+
+        assertThat(state.progress().handlesFrom("created-later")).isEqualTo(term << 32);
+    }
+
+    @Test
+    void restoredMessagesExpireOnlyADayAfterTheRestore() {
+        publish(DAY);
+        restore(10 * DAY, 1000);
+
+        apply(new TrimLog(11 * DAY - 1, 0));
+        assertThat(state.queues().minOffset(topicId, 0)).isZero();
+        assertThat(state.queues().minOffsetAfterTrim(topicId, 0, 0, 11 * DAY - 1))
+                .isZero();
+
+        apply(new TrimLog(11 * DAY, 0));
+        assertThat(state.queues().minOffset(topicId, 0)).isOne();
+    }
+
+    @Test
+    void trimsBySizeContinueAfterARestore() {
+        publish(DAY);
+        long firstMessage = index;
+        publish(DAY);
+        restore(10 * DAY, 1000);
+
+        apply(new TrimLog(10 * DAY, firstMessage));
+
+        assertThat(state.queues().minOffset(topicId, 0)).isOne();
+    }
+
+    @Test
+    void ticketsFromAfterEachRestorePointIdentifyNoMessage() {
+        long beforeFirst = PendingMessage.ticket(index, 5);
+        long lostInFirst = PendingMessage.ticket(index + 2, 0);
+        restore(2 * DAY, 1000);
+        publish(2 * DAY);
+        long between = PendingMessage.ticket(index, 0);
+        long betweenAtClient = state.pending().tickets().toClient(between);
+        long afterSecond = PendingMessage.ticket(index + 2, 7);
+        long lostInSecond = state.pending().tickets().toClient(afterSecond);
+
+        restore(3 * DAY, 500);
+
+        TicketNumbering tickets = state.pending().tickets();
+        assertThat(between).as("the log index is reused").isEqualTo(lostInFirst);
+        assertThat(tickets.fromClient(lostInFirst)).isEmpty();
+        assertThat(tickets.fromClient(lostInSecond)).isEmpty();
+        assertThat(tickets.fromClient(beforeFirst)).hasValue(beforeFirst);
+        assertThat(tickets.fromClient(betweenAtClient)).hasValue(between);
+        assertThat(tickets.toClient(between)).isEqualTo(betweenAtClient);
+        assertThat(tickets.fromClient(tickets.toClient(afterSecond))).hasValue(afterSecond);
+    }
+}
