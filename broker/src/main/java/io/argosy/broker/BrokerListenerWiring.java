@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import io.argosy.broker.protocol.stream.ProduceRelayConnections;
 import com.sun.management.OperatingSystemMXBean;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.LeadershipTracker;
@@ -140,7 +141,10 @@ final class BrokerListenerWiring {
         metrics.gauge("argosy.fetch.streams", "Open Fetch streams", fetching::openStreams);
         metrics.gauge(
                 "argosy.fetch.waiting.bytes", "Bytes of answers whose clients read slowly", fetching::unreadBytes);
-        bulk = new ProduceFetchService(fetching, this::replicas, replica.clientLimits.requests(), metrics.produce());
+        ProduceRelayConnections relays =
+                lifecycle.add("produce relays", new ProduceRelayConnections(directory::peer, ground.prover));
+        bulk = new ProduceFetchService(
+                fetching, ground.self, this::replicas, relays, replica.clientLimits, metrics.produce());
         metrics.gauge("argosy.produce.bytes", "Bytes of batches under way here", bulk::inFlightBytes);
         catchingUp = new StartupCatchUpTracker(
                 replica.node::status, leader -> admin.thenCompose(open -> open.committedAt(leader)), ground.nanoClock);
@@ -324,6 +328,11 @@ final class BrokerListenerWiring {
                 .setDiskBytes(config.dataFolder().toFile().getTotalSpace());
     }
 
+    /** Returns the services for the peer port, which receive the client requests that followers forward. */
+    List<ServerServiceDefinition> relayServices() {
+        return List.of(plane.relayService(), bulk.relayService());
+    }
+
     /** Opens the client port. */
     void openForClients(ComponentLifecycle lifecycle) {
         try {
@@ -376,10 +385,12 @@ final class BrokerListenerWiring {
                             || status.peers().stream()
                                     .anyMatch(peer ->
                                             peer.id().equals(id) && peer.reachable() && !lacksMuch(peer, status));
+                    HostPort client = registeredAddress(id, status)
+                            .orElseGet(() -> new HostPort(address.getClientHost(), address.getClientPort()));
                     return new RouteSource.Replica(
                             id.value(),
-                            address.getClientHost(),
-                            address.getClientPort(),
+                            client.host(),
+                            client.port(),
                             new HostPort(address.getAdminHost(), address.getAdminPort()).toString(),
                             connected,
                             replica.otherGroups.process(id.value()),
@@ -387,6 +398,19 @@ final class BrokerListenerWiring {
                             replica.otherGroups.createsByName(id.value()));
                 })
                 .toList();
+    }
+
+    /**
+     * Returns the client address that another running replica has registered with the name servers. It differs from the
+     * one in this replica's configuration if the other replica has its own {@code advertisedClientAddress}.
+     */
+    private Optional<HostPort> registeredAddress(ReplicaId id, RaftStatus status) {
+        return replica.otherGroups.own().stream()
+                .filter(group -> group.groupUuid().equals(status.groupUuid()) && !id.equals(status.self()))
+                .flatMap(group -> group.replicas().stream())
+                .filter(registered -> registered.id() == id.value() && registered.connected())
+                .map(registered -> new HostPort(registered.clientHost(), registered.clientPort()))
+                .findFirst();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import java.util.List;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.access.ClientNamespaces;
@@ -187,11 +188,11 @@ final class ReplicaWiring {
     /**
      * Starts the Raft node.
      *
-     * @param relay the service that accepts client requests forwarded by other replicas
+     * @param relays the services that accept client requests forwarded by other replicas
      * @return the node, which the lifecycle closes
      */
-    RaftServer run(ServerServiceDefinition relay, ComponentLifecycle lifecycle) {
-        peerServices.add(relay);
+    RaftServer run(List<ServerServiceDefinition> relays, ComponentLifecycle lifecycle) {
+        relays.forEach(peerServices::add);
         ground.clock.remember(state.machine().entryTimeMillis());
         RaftServer raft = startRaft();
         lifecycle.onStop("raft", raft);

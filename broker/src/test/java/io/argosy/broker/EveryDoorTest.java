@@ -719,7 +719,7 @@ class EveryDoorTest {
         HostPort port;
         switch (service.getName()) {
             case "argosy.v1.Admin" -> port = cluster.config(1).listen().admin();
-            case "argosy.v1.RaftPeer", "argosy.v1.Relay" ->
+            case "argosy.v1.RaftPeer", "argosy.v1.Relay", "argosy.v1.ProduceRelay" ->
                 port = cluster.config(1).listen().peer();
             case "argosy.v1.Registration", "argosy.v1.Routes" ->
                 port = cluster.namesrv().registrationAddress();

@@ -2,6 +2,9 @@ package io.argosy.admin;
 
 import static io.grpc.stub.ClientCalls.blockingUnaryCall;
 
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.argosy.wire.protocol.ClientHeaders;
 import com.google.protobuf.Message;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
@@ -336,7 +339,13 @@ public final class AdminClient implements AutoCloseable {
                         "the replica advertises no admin address; check its 'admin' address under 'replicas' in"
                                 + " the broker configuration");
             }
-            return new ReplicaResult<>(replica, Optional.of(askAt(transport.address(replica), call)), Optional.empty());
+            // Name the replica, because a load balancer can pass the request to any replica of the broker group.
+            Metadata target = new Metadata();
+            target.put(ClientHeaders.TARGET_REPLICA, Integer.toString(replica.replicaId()));
+            T answer = askAt(
+                    transport.address(replica),
+                    stub -> call.apply(stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(target))));
+            return new ReplicaResult<>(replica, Optional.of(answer), Optional.empty());
         } catch (CommandFailure e) {
             return new ReplicaResult<>(replica, Optional.empty(), Optional.of(e));
         }

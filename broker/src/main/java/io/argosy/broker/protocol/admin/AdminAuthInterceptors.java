@@ -42,6 +42,9 @@ final class AdminAuthInterceptors {
     private static final Metadata.Key<byte[]> REFUSED_AT =
             Metadata.Key.of("argosy-refused-at-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
+    /** The value of {@link ClientHeaders#TARGET_REPLICA} in a user's request; null if any replica may respond. */
+    static final Context.Key<String> TARGET_REPLICA = Context.key("argosy-target-replica");
+
     private AdminAuthInterceptors() {}
 
     /**
@@ -138,7 +141,8 @@ final class AdminAuthInterceptors {
                         "this command was sent in plaintext, which exposes the credentials of user '" + identity.user()
                                 + "': add --tls, or --tls-insecure if the broker uses a self-signed certificate");
             }
-            return Contexts.interceptCall(operator.in(Context.current()), watched, headers, next);
+            Context targeted = Context.current().withValue(TARGET_REPLICA, headers.get(ClientHeaders.TARGET_REPLICA));
+            return Contexts.interceptCall(operator.in(targeted), watched, headers, next);
         }
 
         private AuthenticationResult identify(AccessTable table, ClientHeaders told, String host) {

@@ -3,6 +3,9 @@ package io.argosy.broker.protocol.admin;
 import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_NO_LEADER;
 import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
 
+import io.argosy.raft.RaftMember;
+import io.grpc.Context;
+import java.util.concurrent.TimeUnit;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.state.command.Command;
@@ -34,7 +37,7 @@ final class AdminCall<A> {
     private final AdminDependencies dependencies;
     private final MethodDescriptor<?, A> method;
     private final StreamObserver<A> answers;
-    private final BiFunction<ReplicaId, Duration, CompletableFuture<A>> atLeader;
+    private final BiFunction<ReplicaId, Duration, CompletableFuture<A>> atReplica;
     private final AdminCaller operator = AdminCaller.current();
 
     <Q> AdminCall(
@@ -46,7 +49,7 @@ final class AdminCall<A> {
         this.dependencies = dependencies;
         this.method = method;
         this.answers = answers;
-        this.atLeader = (leader, timeout) -> others.forward(leader, operator, method, request, timeout);
+        this.atReplica = (replica, timeout) -> others.forward(replica, operator, method, request, timeout);
     }
 
     StreamObserver<A> answers() {
@@ -118,6 +121,59 @@ final class AdminCall<A> {
         return permanently || !canBeUndone() ? 0 : nowMillis + UndoWindow.DELETION.toMillis();
     }
 
+    /**
+     * Runs the action unless the caller has addressed another replica of the broker group, and otherwise forwards the
+     * request to that replica.
+     */
+    void onTargetReplica(Runnable action) {
+        String wanted = AdminAuthInterceptors.TARGET_REPLICA.get();
+        if (wanted == null) {
+            action.run();
+            return;
+        }
+        RaftStatus status = dependencies.node().status();
+        if (wanted.equals(Integer.toString(status.self().value()))) {
+            action.run();
+            return;
+        }
+        status.membership().stream()
+                .flatMap(group -> group.members().stream())
+                .map(RaftMember::id)
+                .filter(id -> wanted.equals(Integer.toString(id.value())))
+                .findFirst()
+                .ifPresentOrElse(
+                        this::forwardToTarget,
+                        () -> end(AdminResponses.status(
+                                ADMIN_CODE_NO_LEADER,
+                                "the request reached replica " + status.self() + " of broker group "
+                                        + dependencies.groupName() + ", which does not know the addressed replica")));
+    }
+
+    private void forwardToTarget(ReplicaId target) {
+        // Give up before the caller does, so that the caller learns which replica is unresponsive.
+        long timeoutNanos = Optional.ofNullable(Context.current().getDeadline())
+                .map(deadline -> deadline.timeRemaining(TimeUnit.NANOSECONDS) / 4 * 3)
+                .orElse(PeerAdminClient.TIMEOUT.toNanos());
+        var unused = atReplica
+                .apply(target, Duration.ofNanos(timeoutNanos))
+                .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
+                .whenComplete((answer, failure) -> {
+                    if (failure == null) {
+                        respond(answer);
+                        return;
+                    }
+                    Status status = Status.fromThrowable(AdminResponses.cause(failure));
+                    if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+                        answers.onError(status.asRuntimeException());
+                    } else {
+                        // Tools report this code as "unreachable".
+                        end(AdminResponses.status(
+                                ADMIN_CODE_NO_LEADER,
+                                "replica " + target + " does not respond on its admin port; check that it is running"));
+                    }
+                });
+    }
+
     /** Runs the action if this replica is the leader, and otherwise forwards the request to the leader. */
     void onLeader(Runnable action) {
         RaftStatus status = dependencies.node().status();
@@ -154,7 +210,7 @@ final class AdminCall<A> {
             otherwise.accept(AdminResponses.noLeader(dependencies.groupName()));
             return;
         }
-        var unused = atLeader.apply(leader.get(), timeout).whenComplete((answer, failure) -> {
+        var unused = atReplica.apply(leader.get(), timeout).whenComplete((answer, failure) -> {
             if (failure == null) {
                 respond(answer);
             } else {

@@ -318,8 +318,10 @@ final class AdminRpcTable {
         rows.put(method.getFullMethodName(), new RpcPolicy<>(needs, note));
         service.addMethod(
                 method,
-                ServerCalls.asyncUnaryCall((request, caller) ->
-                        answers.accept(request, new AdminCall<>(parts, others, method, request, caller))));
+                ServerCalls.asyncUnaryCall((request, caller) -> {
+                    AdminCall<A> call = new AdminCall<>(parts, others, method, request, caller);
+                    call.onTargetReplica(() -> answers.accept(request, call));
+                }));
     }
 
     /** Adds an RPC that is not recorded in the audit log. */

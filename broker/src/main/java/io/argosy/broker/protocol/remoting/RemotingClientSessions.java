@@ -460,7 +460,22 @@ final class RemotingClientSessions implements RemotingClientState {
     /** Responds with the IDs of the consumer group members among which the client divides the queues of its topics. */
     static void members(RemotingRequest request) {
         String group = request.text("consumerGroup");
+        if (of(request).awaitsHeartbeat(group)) {
+            // After an error a consumer keeps its queues. A list without its ID would make it stop reading.
+            request.fail("the consumer has not sent a heartbeat on this connection yet; try again");
+            return;
+        }
         members(request, group, members -> request.done("{\"consumerIdList\":" + RemotingJson.array(members) + '}'));
+    }
+
+    /**
+     * Returns whether the client may be a consumer of the group that is missing from the member list. Behind a load
+     * balancer a client has only one connection to the broker group. When that connection is replaced, the client is no
+     * member until its next heartbeat, up to 30 s later.
+     */
+    private synchronized boolean awaitsHeartbeat(String group) {
+        return !sessions.containsKey(clientId(group))
+                && routes.ownGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
     }
 
     /** Looks up the member IDs of the group and passes them to the action, or rejects the request. */

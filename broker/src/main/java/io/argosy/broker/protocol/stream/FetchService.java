@@ -116,7 +116,11 @@ public final class FetchService implements AutoCloseable {
 
     /** Returns the identity of the client that opens a stream. */
     StreamClientIdentity caller(ServerCall<?, ?> call, Metadata headers) {
-        return new StreamClientIdentity(ClientHeaders.of(headers), identities, namespaces, ClientConnection.of(call));
+        return caller(ClientConnection.of(call), headers);
+    }
+
+    StreamClientIdentity caller(ClientConnection connection, Metadata headers) {
+        return new StreamClientIdentity(ClientHeaders.of(headers), identities, namespaces, connection);
     }
 
     /** Ends all streams. Their clients open new ones, possibly at another replica. */

@@ -3,6 +3,15 @@ package io.argosy.broker.protocol.stream;
 import static io.argosy.proto.v1.BulkGrpc.getFetchMethod;
 import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.PRODUCE_SERVER;
 
+import io.argosy.proto.v1.ProduceRelayGrpc;
+import io.argosy.proto.v1.ProduceResponse;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.wire.bulk.InboundProduceRequest;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import java.util.Objects;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.protocol.rocketmq.LongLivedStreamService;
@@ -12,7 +21,6 @@ import io.argosy.proto.v1.FetchRequest;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
 import io.argosy.server.listener.DecompressionRateLimiter;
-import io.argosy.wire.name.HostPortFormat;
 import io.argosy.wire.route.RouteSource.Replica;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -31,15 +39,28 @@ public final class ProduceFetchService implements LongLivedStreamService {
                     getFetchMethod().getRequestMarshaller(), new Marshaller())
             .build();
 
+    private static final MethodDescriptor<InboundProduceRequest, ProduceResponse> FORWARDED_PRODUCE =
+            PRODUCE_SERVER.toBuilder()
+                    .setFullMethodName(
+                            ProduceRelayGrpc.getForwardProduceMethod().getFullMethodName())
+                    .build();
+
+    /** The header of a forwarded Produce stream that holds the client's address, for logs and audit events. */
+    private static final Metadata.Key<String> CLIENT_ADDRESS =
+            Metadata.Key.of("x-argosy-client-address", Metadata.ASCII_STRING_MARSHALLER);
+
     private static final int SLOWED_PARTS = 8;
 
     private final FetchService fetching;
     private final LeaderWiring layer;
 
+    private final ReplicaId self;
     private final Supplier<List<Replica>> replicas;
+    private final ProduceRelayConnections relays;
 
     private final ProduceMeter meter;
 
+    private final ClientLimits limits;
     private final ByteBudget requests;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final ProducerIdOwnership owners;
@@ -49,15 +70,18 @@ public final class ProduceFetchService implements LongLivedStreamService {
 
     /**
      * @param replicas supplies the client addresses of all replicas, for redirects to the leader
-     * @param requests the memory budget for requests, shared with all other calls
+     * @param limits the memory limits, which are shared with all other calls
      */
     public ProduceFetchService(
-            FetchService fetching, Supplier<List<Replica>> replicas, ByteBudget requests, ProduceMeter meter) {
+            FetchService fetching, ReplicaId self, Supplier<List<Replica>> replicas, ProduceRelayConnections relays, ClientLimits limits, ProduceMeter meter) {
         this.fetching = fetching;
         this.layer = fetching.leading();
+        this.self = self;
         this.replicas = replicas;
+        this.relays = relays;
         this.meter = meter;
-        this.requests = requests;
+        this.limits = limits;
+        this.requests = limits.requests();
         MonotonicScheduler timers = layer.timers();
         this.owners = new ProducerIdOwnership(timers::nanoTime);
         this.expansions = new DecompressionRateLimiter(timers::nanoTime);
@@ -74,17 +98,43 @@ public final class ProduceFetchService implements LongLivedStreamService {
         return ServerServiceDefinition.builder(descriptor)
                 .addMethod(PRODUCE_SERVER, (call, headers) -> {
                     ClientConnection.of(call).widen(ProduceLimits.DEFAULT.windowBytes());
-                    ProduceStream stream =
-                            new ProduceStream(call, fetching.caller(call, headers), this, layer, fetching.quotas());
-                    streams.add(stream);
-                    stream.open();
-                    if (ending) {
-                        stream.end();
-                    }
-                    return stream;
+                    return open(call, fetching.caller(call, headers), false);
                 })
                 .addMethod(FETCH, fetching::open)
                 .build();
+    }
+
+    /**
+     * Returns the service that receives the Produce streams that followers forward. It belongs on the peer port, which
+     * authenticates the follower. The client is authenticated here, by its own headers.
+     */
+    public ServerServiceDefinition relayService() {
+        return ServerServiceDefinition.builder(ProduceRelayGrpc.SERVICE_NAME)
+                .addMethod(FORWARDED_PRODUCE, (call, headers) -> {
+                    String address = Objects.requireNonNullElse(headers.get(CLIENT_ADDRESS), "");
+                    return open(call, fetching.caller(ClientConnection.forwarded(limits, address), headers), true);
+                })
+                .build();
+    }
+
+    private ProduceStream open(
+            ServerCall<InboundProduceRequest, ProduceResponse> call, StreamClientIdentity caller, boolean forwarded) {
+        ProduceStream stream = new ProduceStream(call, caller, forwarded, this, layer, fetching.quotas());
+        streams.add(stream);
+        stream.open();
+        if (ending) {
+            stream.end();
+        }
+        return stream;
+    }
+
+    /** Opens a forwarder's stream to its leader, on behalf of the client. */
+    void connect(ProduceForwarder forwarder, StreamClientIdentity caller) {
+        Metadata headers = caller.headers().toMetadata(caller.connection().encrypted());
+        // A signature is checked against the time at which the client opened its stream, which can be days ago.
+        headers.put(ClientHeaders.BEGAN_MILLIS, caller.headers().beganMillis());
+        headers.put(CLIENT_ADDRESS, caller.address());
+        forwarder.open(relays.authenticated(forwarder.leader()), headers);
     }
 
     /**
@@ -113,12 +163,19 @@ public final class ProduceFetchService implements LongLivedStreamService {
 
     /** Returns the leader's client address; empty while no leader is known. */
     String leaderAddress() {
-        Optional<Integer> leader = layer.leadership().view().leader().map(id -> id.value());
-        return leader.flatMap(id -> replicas.get().stream()
-                        .filter(replica -> replica.id() == id)
-                        .findFirst())
-                .map(replica -> HostPortFormat.text(replica.clientHost(), replica.clientPort()))
-                .orElse("");
+        return layer.leadership().view().leader().flatMap(this::clientAddress).orElse("");
+    }
+
+    /** Returns whether clients reach the given replica and this one at the same address, that of a load balancer. */
+    boolean sharesAddressWith(ReplicaId other) {
+        return clientAddress(other).equals(clientAddress(self));
+    }
+
+    private Optional<String> clientAddress(ReplicaId id) {
+        return replicas.get().stream()
+                .filter(replica -> replica.id() == id.value())
+                .findFirst()
+                .map(Replica::clientAddress);
     }
 
     ProducerIdOwnership owners() {

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.stream;
 
+import io.argosy.raft.ReplicaId;
+import java.util.stream.IntStream;
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
@@ -36,7 +38,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The server side of one Produce stream. Batches are proposed to Raft in arrival order. They wait while there is no
- * leader, and the client is redirected if another replica is the leader.
+ * leader, and the client is redirected if another replica is the leader. If the leader has the same client address as
+ * this replica, a redirect would not help, so the batches are forwarded to the leader instead (ADR 50).
  *
  * <p>Only {@link #drain} dispatches batches, one step at a time through a {@link SerialRunner}. A request gets its
  * response when all its batches have an outcome, and counts as in flight until then. While too many bytes are in
@@ -54,6 +57,9 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
      */
     private final String chargedUser;
 
+    /** Whether a follower forwards this stream, which is then not forwarded again. */
+    private final boolean forwarded;
+
     private final ProduceFetchService service;
     private final LeaderWiring layer;
     private final UserQuotaRegistry quotas;
@@ -62,6 +68,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
     private final Deque<Request> waiting = new ArrayDeque<>();
     private MonotonicScheduler.@Nullable Handle holdTimer;
+    private @Nullable ProduceForwarder forwarder;
     private long inFlightBytes;
     private int inFlightRequests;
     private boolean paused;
@@ -98,11 +105,13 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     ProduceStream(
             ServerCall<InboundProduceRequest, ProduceResponse> call,
             StreamClientIdentity caller,
+            boolean forwarded,
             ProduceFetchService service,
             LeaderWiring layer,
             UserQuotaRegistry quotas) {
         this.call = call;
         this.caller = caller;
+        this.forwarded = forwarded;
         this.chargedUser = caller.identity().user();
         this.service = service;
         this.layer = layer;
@@ -163,12 +172,18 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private Optional<Runnable> nextStep() {
+        View view = layer.leadership().view();
+        ProduceForwarder old = forwarder;
+        // While no new leader is known, the old one may still respond.
+        if (old != null && (old.isClosed() || view.self() || !view.leader().orElse(old.leader()).equals(old.leader()))) {
+            forwarder = null;
+            return Optional.of(old::close);
+        }
         Request first = waiting.peek();
         if (first == null) {
             stopHolding();
             return Optional.empty();
         }
-        View view = layer.leadership().view();
         long nowNanos = layer.timers().nanoTime();
         long holdNanos = first.arrivalNanos + ProduceLimits.DEFAULT.holdMax().toNanos() - nowNanos;
         if (!view.self() && view.leader().isEmpty() && holdNanos > 0) {
@@ -180,11 +195,45 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             return withinQuota(quota.get(), first, holdNanos, nowNanos);
         }
         removeFirst();
+        if (!view.self() && !forwarded && view.leader().isPresent()) {
+            ReplicaId leader = view.leader().get();
+            if (old != null || service.sharesAddressWith(leader)) {
+                return Optional.of(forward(first, leader));
+            }
+        }
         return Optional.of(() -> take(first, view.self()));
     }
 
+    /**
+     * Returns the step that forwards a request. The client's connection counts against its quota on this replica; the
+     * leader applies the other quotas and checks the permissions.
+     */
+    private Runnable forward(Request request, ReplicaId leader) {
+        boolean opens = forwarder == null;
+        ProduceForwarder current = forwarder == null ? new ProduceForwarder(leader) : forwarder;
+        forwarder = current;
+        return () -> {
+            if (opens) {
+                service.connect(current, caller);
+            }
+            Optional<UserQuota> quota = quotas.of(caller);
+            if (quota.isPresent() && !quota.get().admits(caller.connection())) {
+                BrokerError error = quota.get().reject(Quota.CONNECTIONS);
+                endAll(request, batch -> batch.reject(error));
+                return;
+            }
+            current.forward(
+                    request.in,
+                    IntStream.range(0, request.in.batches().size())
+                            .mapToObj(ordinal -> new BatchCompletion(request, ordinal))
+                            .toList());
+        };
+    }
+
     private Optional<Runnable> withinQuota(UserQuota quota, Request first, long holdNanos, long nowNanos) {
-        Optional<Exhaustion> usedUp = quota.exhausted(TrafficDirection.IN, caller.connection(), nowNanos);
+        Optional<Exhaustion> usedUp = forwarded
+                ? quota.exhausted(TrafficDirection.IN, nowNanos)
+                : quota.exhausted(TrafficDirection.IN, caller.connection(), nowNanos);
         if (usedUp.isPresent() && holdNanos > 0 && isSlowed(quota, usedUp.get().quota())) {
             stopHolding();
             hold(Math.min(holdNanos, usedUp.get().nanos()));
@@ -352,8 +401,13 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private void respond(Request request, ProduceOutcome outcome) {
+        meter(request, outcome);
+        respondUnmetered(request, outcome);
+    }
+
+    private void respondUnmetered(Request request, ProduceOutcome outcome) {
         synchronized (this) {
-            add(request, outcome);
+            request.outcomes.addOutcomes(outcome);
             if (!request.isDecided()) {
                 return;
             }
@@ -371,7 +425,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     /** The callback for one published batch, which adds the batch's offset or error to the produce response. */
-    private final class BatchCompletion implements Completion<Long> {
+    private final class BatchCompletion implements Completion<Long>, ProduceForwarder.ForwardedBatch {
 
         private final Request request;
         private final int ordinal;
@@ -403,6 +457,16 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                             .setBaseOffset(baseOffset)
                             .setTopicId(CompactBatch.stampedTopicId(request.in.bytes(), batch.at()))
                             .setQueueCount(topic.map(TopicView::queueCount).orElse(0))
+                            .build());
+        }
+
+        /** Passes on the outcome from the leader, which has already counted it in its metrics. */
+        @Override
+        public void answered(ProduceOutcome outcome) {
+            respondUnmetered(
+                    request,
+                    outcome.toBuilder()
+                            .setCorrelation(request.in.correlation() + ordinal)
                             .build());
         }
 
@@ -451,6 +515,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private void add(Request request, ProduceOutcome outcome) {
         request.outcomes.addOutcomes(outcome);
+        meter(request, outcome);
+    }
+
+    private void meter(Request request, ProduceOutcome outcome) {
         service.meter().answered(outcome.getCode(), layer.timers().nanoTime() - request.arrivalNanos);
     }
 
@@ -495,6 +563,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         ended = true;
         forgetProducer();
         stopHolding();
+        if (forwarder != null) {
+            forwarder.close();
+        }
+        if (forwarded) {
+            caller.connection().close();
+        }
         service.ended(this);
     }
 }

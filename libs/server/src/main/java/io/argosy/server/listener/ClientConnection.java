@@ -62,6 +62,19 @@ public final class ClientConnection {
     }
 
     /**
+     * Returns a stand-in for the connection of a client whose stream another replica forwards. The caller must
+     * {@link #close} it when the stream ends.
+     *
+     * @param address the client's address as {@code host:port}
+     */
+    public static ClientConnection forwarded(ClientLimits limits, String address) {
+        ClientConnection connection = new ClientConnection(limits, null, () -> {});
+        connection.address = address;
+        connection.hasLargeFrames = true; // There is no frame size to raise, so no memory must be reserved for that.
+        return connection;
+    }
+
+    /**
      * Returns the connection on which a call arrived.
      *
      * @throws IllegalStateException if the listener was not created by {@link ClientListenerFactory}
@@ -299,7 +312,8 @@ public final class ClientConnection {
         }
     }
 
-    void close() {
+    /** Runs the actions that wait for the end of this connection. */
+    public void close() {
         List<Runnable> actions;
         synchronized (whenClosed) {
             closed = true;

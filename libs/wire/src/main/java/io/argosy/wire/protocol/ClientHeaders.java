@@ -106,6 +106,12 @@ public record ClientHeaders(
      */
     private static final String PLAINTEXT = "plaintext";
 
+    /**
+     * The header of an admin request on a client port that names the replica that must respond. Behind a load balancer
+     * the request can arrive at another replica, which then forwards it.
+     */
+    public static final Metadata.Key<String> TARGET_REPLICA = key("x-argosy-replica");
+
     /** The user agent of the original client of a forwarded call. */
     private static final Metadata.Key<String> ORIGINAL_USER_AGENT = key("x-argosy-user-agent");
 

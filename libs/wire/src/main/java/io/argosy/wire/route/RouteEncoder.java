@@ -1,5 +1,7 @@
 package io.argosy.wire.route;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import io.argosy.proto.v2.Address;
 import io.argosy.proto.v2.AddressScheme;
 import io.argosy.proto.v2.Assignment;
@@ -278,14 +280,24 @@ public final class RouteEncoder {
      * replica, so that they can fail over. Both forms work because every replica accepts requests for all queues.
      */
     static List<Broker> brokers(BrokerGroup group, GrpcClientType caller) {
-        List<Replica> replicas = caller.liveOnly() ? liveReplicas(group) : group.replicas();
+        List<Replica> replicas = onePerAddress(caller.liveOnly() ? liveReplicas(group) : group.replicas());
         if (replicas.size() == 1 || caller.acceptsSeveral(areLiteralsOfOneFamily(replicas))) {
             List<Replica> order = caller == GrpcClientType.CPP ? leaderFirst(group, replicas) : replicas;
             return List.of(broker(group.name(), order, caller));
         }
-        return leaderFirst(group, liveReplicas(group)).stream()
+        return onePerAddress(leaderFirst(group, liveReplicas(group))).stream()
                 .map(replica -> broker(group.name() + "/" + replica.id(), List.of(replica), caller))
                 .toList();
+    }
+
+    /**
+     * Keeps the first of the replicas that share the address of a load balancer. A route with a single host name lets
+     * clients resolve that name again whenever they reconnect.
+     */
+    private static List<Replica> onePerAddress(List<Replica> replicas) {
+        Map<String, Replica> byAddress = new LinkedHashMap<>();
+        replicas.forEach(replica -> byAddress.putIfAbsent(replica.clientAddress(), replica));
+        return List.copyOf(byAddress.values());
     }
 
     private static List<Replica> liveReplicas(BrokerGroup group) {

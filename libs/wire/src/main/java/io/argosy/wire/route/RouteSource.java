@@ -1,5 +1,6 @@
 package io.argosy.wire.route;
 
+import io.argosy.wire.name.HostPortFormat;
 import io.argosy.proto.v1.TopicRoute;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.Permission;
@@ -163,6 +164,12 @@ public interface RouteSource {
             this(name, groupUuid, term, leader, replicas, autoCreateQueues, false);
         }
 
+        /** Returns whether the group has several replicas and they all advertise one address, that of a load balancer. */
+        public boolean hasSharedAddress() {
+            return replicas.size() > 1
+                    && replicas.stream().map(Replica::clientAddress).distinct().count() == 1;
+        }
+
         /** Returns a copy that is marked as available. */
         public BrokerGroup asAvailable() {
             return new BrokerGroup(name, groupUuid, term, leader, replicas, autoCreateQueues, leaving, true);
@@ -197,6 +204,11 @@ public interface RouteSource {
 
         public Replica(int id, String clientHost, int clientPort, String adminAddress, boolean connected) {
             this(id, clientHost, clientPort, adminAddress, connected, 0);
+        }
+
+        /** Returns the address for clients as {@code host:port}. */
+        public String clientAddress() {
+            return HostPortFormat.text(clientHost, clientPort);
         }
     }
 

@@ -177,6 +177,29 @@ final class RouteEncoderTest {
         assertThat(endpointsOf("broker-1", 7, GrpcClientType.JAVA).getScheme()).isEqualTo(AddressScheme.DOMAIN_NAME);
     }
 
+    @Test
+    void replicasBehindOneLoadBalancerAreOneBrokerWithOneAddressForEveryClient() {
+        List<Replica> replicas = List.of(
+                new Replica(1, "mq.example.com", 10911, "10.0.0.1:10913", false, 5),
+                new Replica(2, "mq.example.com", 10911, "10.0.0.2:10913", true, 6),
+                new Replica(3, "mq.example.com", 10911, "10.0.0.3:10913", true, 7));
+        RouteEncoder encoder =
+                encoder(List.of(new BrokerGroup("g1", Optional.empty(), 7, Optional.of(3), replicas, Optional.of(8))));
+
+        for (GrpcClientType caller : GrpcClientType.values()) {
+            assertThat(encoder.queryRoute(TOPIC, "", caller).getMessageQueuesList())
+                    .isNotEmpty()
+                    .allSatisfy(queue -> {
+                        assertThat(queue.getBroker().getName()).isEqualTo("g1");
+                        Endpoints endpoints = queue.getBroker().getEndpoints();
+                        assertThat(endpoints.getScheme()).isEqualTo(AddressScheme.DOMAIN_NAME);
+                        assertThat(endpoints.getAddressesList())
+                                .extracting(address -> address.getHost() + ":" + address.getPort())
+                                .containsExactly("mq.example.com:10911");
+                    });
+        }
+    }
+
     private static Endpoints endpointsOf(String host, long process, GrpcClientType caller) {
         Replica replica = new Replica(1, host, 10911, host + ":10913", true, process);
         BrokerGroup group =

@@ -1,0 +1,159 @@
+package io.argosy.broker.protocol.stream;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.argosy.broker.api.PendingRequest;
+import io.argosy.proto.v1.ProduceOutcome;
+import io.argosy.proto.v1.ProduceRelayGrpc;
+import io.argosy.proto.v1.ProduceRequest;
+import io.argosy.proto.v1.ProduceResponse;
+import io.argosy.raft.ReplicaId;
+import io.argosy.wire.bulk.InboundProduceRequest;
+import io.argosy.wire.grpc.RawBytesMarshaller;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.SynchronizationContext;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Forwards the requests of one Produce stream to one leader, in order. Every forwarded batch ends exactly once: with the
+ * leader's outcome, or with an error after which the client resends the batch. The forwarder never retries.
+ *
+ * <p>A forwarder first waits for its connection, then forwards, and is closed by a failure or by its owner. Any thread
+ * may call it, also while holding a lock, because a call only adds a task to a serial executor.
+ */
+final class ProduceForwarder {
+
+    private static final Logger log = LoggerFactory.getLogger(ProduceForwarder.class);
+
+    private static final MethodDescriptor<ByteString, ProduceResponse> METHOD =
+            ProduceRelayGrpc.getForwardProduceMethod().toBuilder(
+                            RawBytesMarshaller.INSTANCE,
+                            ProduceRelayGrpc.getForwardProduceMethod().getResponseMarshaller())
+                    .build();
+
+    /** A batch that waits for the leader's outcome. */
+    interface ForwardedBatch extends PendingRequest {
+        void answered(ProduceOutcome outcome);
+    }
+
+    private final ReplicaId leader;
+    private final SynchronizationContext serial = new SynchronizationContext((thread, failure) -> {
+        log.error("forwarding a produce stream failed", failure);
+        close();
+    });
+    private volatile boolean closed;
+
+    // Only tasks of the serial executor use the following fields.
+    private final Map<Long, ForwardedBatch> unanswered = new LinkedHashMap<>();
+    private final List<ByteString> unsent = new ArrayList<>();
+    private @Nullable ClientCall<ByteString, ProduceResponse> call;
+    private long correlations;
+
+    ProduceForwarder(ReplicaId leader) {
+        this.leader = leader;
+    }
+
+    /** Opens the stream to the leader when the channel is ready. The headers identify the client. */
+    void open(CompletableFuture<Channel> channel, Metadata headers) {
+        var unused = channel.whenComplete((ready, failure) -> serial.execute(() -> {
+            if (failure != null) {
+                log.debug("cannot reach the leader to forward batches leader={} reason={}", leader, failure.toString());
+                end(false);
+            } else if (!closed) {
+                start(ready, headers);
+            }
+        }));
+    }
+
+    private void start(Channel channel, Metadata headers) {
+        ClientCall<ByteString, ProduceResponse> started = channel.newCall(METHOD, CallOptions.DEFAULT);
+        call = started;
+        started.start(new LeaderListener(), headers);
+        started.request(Integer.MAX_VALUE);
+        unsent.forEach(started::sendMessage);
+        unsent.clear();
+    }
+
+    ReplicaId leader() {
+        return leader;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Forwards a request. {@code batches} has one element for each of the request's batches, in the same order. */
+    void forward(InboundProduceRequest request, List<? extends ForwardedBatch> batches) {
+        serial.execute(() -> {
+            if (closed) {
+                batches.forEach(PendingRequest::notLeader);
+                return;
+            }
+            // Number the batches anew, because the client's correlation IDs need not be unique. A protobuf field that
+            // is appended replaces the earlier value, so the request is not copied.
+            ByteString renumbered = UnsafeByteOperations.unsafeWrap(request.bytes())
+                    .concat(ProduceRequest.newBuilder()
+                            .setCorrelation(correlations + 1)
+                            .build()
+                            .toByteString());
+            batches.forEach(batch -> unanswered.put(++correlations, batch));
+            if (call == null) {
+                unsent.add(renumbered);
+            } else {
+                call.sendMessage(renumbered);
+            }
+        });
+    }
+
+    /** Cancels the stream, and ends the batches that the leader has not answered. */
+    void close() {
+        serial.execute(() -> end(call != null));
+    }
+
+    private void end(boolean mayBeStored) {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        if (call != null) {
+            call.cancel("the forwarding of a produce stream has ended", null);
+        }
+        List<ForwardedBatch> batches = List.copyOf(unanswered.values());
+        unanswered.clear();
+        unsent.clear();
+        batches.forEach(mayBeStored ? PendingRequest::outcomeUnknown : PendingRequest::notLeader);
+    }
+
+    private final class LeaderListener extends ClientCall.Listener<ProduceResponse> {
+
+        @Override
+        public void onMessage(ProduceResponse response) {
+            serial.execute(() -> {
+                for (ProduceOutcome outcome : response.getOutcomesList()) {
+                    ForwardedBatch batch = unanswered.remove(outcome.getCorrelation());
+                    if (batch != null) {
+                        batch.answered(outcome);
+                    }
+                }
+            });
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            // A leader of an older version does not know the method, so it has stored nothing.
+            serial.execute(() -> end(status.getCode() != Status.Code.UNIMPLEMENTED));
+        }
+    }
+}
