@@ -1,6 +1,5 @@
 package io.argosy.broker;
 
-import io.argosy.broker.protocol.stream.ProduceRelayConnections;
 import com.sun.management.OperatingSystemMXBean;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.LeadershipTracker;
@@ -31,6 +30,7 @@ import io.argosy.broker.protocol.rocketmq.RpcQuotaThrottler;
 import io.argosy.broker.protocol.stream.FetchConfig;
 import io.argosy.broker.protocol.stream.FetchService;
 import io.argosy.broker.protocol.stream.ProduceFetchService;
+import io.argosy.broker.protocol.stream.ProduceRelayConnections;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.BrokerGroupStage;
 import io.argosy.broker.state.command.ConsumerGroupSettings;
@@ -280,7 +280,10 @@ final class BrokerListenerWiring {
                 replica.rights,
                 ground.secret,
                 new AdminDependencies.ProcessControls(
-                        raft::drain, request -> reloading.reload(request.getMayDelete()), replica.timers));
+                        raft::drain,
+                        request -> reloading.reload(request.getMayDelete()),
+                        new ReplicaDiagnostics(replica, reloading.atStart())::collect,
+                        replica.timers));
         try {
             AdminListener listener = new AdminListener(
                     config.listen().admin().resolve(),

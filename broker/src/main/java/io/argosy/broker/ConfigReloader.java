@@ -48,6 +48,11 @@ final class ConfigReloader {
         this.segmentBytes = replica.ground.raftConfig.storage().segmentBytes();
     }
 
+    /** Returns the configuration with which the process started; empty for an embedded broker. */
+    Optional<ResolvedConfig> atStart() {
+        return source.map(ConfigSource::atStart);
+    }
+
     /**
      * Reloads the configuration. Synchronized so that concurrent reloads cannot leave the Raft node and the retention
      * logic with different values of {@code raft.maxBytes}.

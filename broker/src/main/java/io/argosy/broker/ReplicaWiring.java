@@ -1,6 +1,5 @@
 package io.argosy.broker;
 
-import java.util.List;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.access.ClientNamespaces;
@@ -35,6 +34,7 @@ import io.argosy.wire.grpc.DeferredServiceRegistry;
 import io.grpc.ServerServiceDefinition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.UUID;
 import java.util.random.RandomGeneratorFactory;
 import org.slf4j.Logger;

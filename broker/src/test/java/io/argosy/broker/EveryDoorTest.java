@@ -487,6 +487,7 @@ class EveryDoorTest {
         operator(rows, "ListMissingRights", Needs.TO_BE_SUPERUSER, ListMissingRightsRequest.newBuilder());
         operator(rows, "ChangeStage", Needs.TO_BE_SUPERUSER, ChangeStageRequest.newBuilder());
         operator(rows, "DescribeLeft", Needs.TO_BE_SUPERUSER, DescribeLeftRequest.newBuilder());
+        operator(rows, "Diagnostics", Needs.TO_BE_SUPERUSER, Empty.newBuilder());
         operator(rows, "SealSecret", Needs.TO_BE_SUPERUSER, SealSecretRequest.newBuilder());
         operator(rows, "ListChanges", Needs.TO_BE_SUPERUSER, ListChangesRequest.newBuilder());
         for (String ofReplicas : List.of(

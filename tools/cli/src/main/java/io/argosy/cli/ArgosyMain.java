@@ -30,6 +30,7 @@ import io.argosy.cli.servers.DevClusterCommand;
 import io.argosy.cli.servers.DoctorCommand;
 import io.argosy.cli.servers.RunServerCommand;
 import io.argosy.cli.servers.SimulationCommand;
+import io.argosy.cli.support.SupportBundleCommand;
 import io.argosy.cli.topics.TopicCommand;
 import io.argosy.cli.users.AclCommand;
 import io.argosy.cli.users.AuditCommand;
@@ -112,6 +113,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             InspectRaftLogCommand.class,
             RaftCommand.class,
             DoctorCommand.class,
+            SupportBundleCommand.class,
             DevClusterCommand.class,
             ChaosCommand.class,
             SimulationCommand.class,

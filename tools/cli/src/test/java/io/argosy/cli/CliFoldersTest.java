@@ -35,6 +35,7 @@ final class CliFoldersTest {
             Map.entry("users", List.of()),
             Map.entry("secrets", List.of()),
             Map.entry("cluster", List.of("users", "secrets", "topics")),
+            Map.entry("support", List.of()),
             Map.entry("profiles", List.of()),
             Map.entry("servers", List.of("profiles")),
             Map.entry("monitoring", List.of()));

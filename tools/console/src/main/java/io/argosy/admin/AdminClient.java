@@ -2,9 +2,6 @@ package io.argosy.admin;
 
 import static io.grpc.stub.ClientCalls.blockingUnaryCall;
 
-import io.grpc.Metadata;
-import io.grpc.stub.MetadataUtils;
-import io.argosy.wire.protocol.ClientHeaders;
 import com.google.protobuf.Message;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
@@ -18,10 +15,13 @@ import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.protocol.ClientHeaders;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;

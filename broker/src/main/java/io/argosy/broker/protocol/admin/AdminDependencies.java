@@ -11,13 +11,16 @@ import io.argosy.broker.log.search.MessageSearchQuery;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.DiagnosticFile;
 import io.argosy.proto.v1.ReloadRequest;
 import io.argosy.proto.v1.ReloadResponse;
 import io.argosy.raft.RaftNode;
 import io.argosy.wire.auth.ClusterSecret;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The broker components that admin commands read and modify.
@@ -54,9 +57,13 @@ public record AdminDependencies(
      *
      * @param drain makes this replica avoid leadership for the given duration
      * @param reload reloads the configuration; blocks on disk I/O
+     * @param diagnostics collects the files for a support bundle; blocks on disk I/O
      */
     public record ProcessControls(
-            Consumer<Duration> drain, Function<ReloadRequest, ReloadResponse> reload, MonotonicScheduler timers) {}
+            Consumer<Duration> drain,
+            Function<ReloadRequest, ReloadResponse> reload,
+            Supplier<List<DiagnosticFile>> diagnostics,
+            MonotonicScheduler timers) {}
 
     /** Searches the messages stored on this replica. Both methods block on disk I/O. */
     public interface MessageLookup {

@@ -252,6 +252,8 @@ final class AdminRpcTable {
         maintenance(AdminGrpc.getDrainMethod(), "drain replica", controls::drain);
         maintenance(AdminGrpc.getSetLogLevelMethod(), "set log level", controls::setLogLevel);
         maintenance(AdminGrpc.getReloadMethod(), "reload configuration", controls::reload);
+        // Requires a superuser, because logs and metrics name the topics, consumer groups and users of all tenants.
+        unaudited(AdminGrpc.getDiagnosticsMethod(), RequiredAccess.superuser(), controls::diagnostics);
 
         RaftMembershipHandler replicas = new RaftMembershipHandler(parts, features);
         row(
@@ -316,12 +318,10 @@ final class AdminRpcTable {
             AuditRule<Q> note,
             BiConsumer<Q, AdminCall<A>> answers) {
         rows.put(method.getFullMethodName(), new RpcPolicy<>(needs, note));
-        service.addMethod(
-                method,
-                ServerCalls.asyncUnaryCall((request, caller) -> {
-                    AdminCall<A> call = new AdminCall<>(parts, others, method, request, caller);
-                    call.onTargetReplica(() -> answers.accept(request, call));
-                }));
+        service.addMethod(method, ServerCalls.asyncUnaryCall((request, caller) -> {
+            AdminCall<A> call = new AdminCall<>(parts, others, method, request, caller);
+            call.onTargetReplica(() -> answers.accept(request, call));
+        }));
     }
 
     /** Adds an RPC that is not recorded in the audit log. */

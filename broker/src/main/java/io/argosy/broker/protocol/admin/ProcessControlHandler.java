@@ -1,18 +1,22 @@
 package io.argosy.broker.protocol.admin;
 
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.DiagnosticsRequest;
+import io.argosy.proto.v1.DiagnosticsResponse;
 import io.argosy.proto.v1.DrainRequest;
 import io.argosy.proto.v1.DrainResponse;
 import io.argosy.proto.v1.ReloadRequest;
 import io.argosy.proto.v1.ReloadResponse;
 import io.argosy.proto.v1.SetLogLevelRequest;
 import io.argosy.proto.v1.SetLogLevelResponse;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the admin requests that affect only this process: drain, set log level and reload. Their effects are not
+ * Handles the admin requests that affect only this process: drain, set log level, reload and diagnostics. Their effects are not
  * persisted.
  */
 final class ProcessControlHandler {
@@ -60,6 +64,17 @@ final class ProcessControlHandler {
                 .set(request.getLevel(), request.getPart(), Duration.ofMillis(request.getForMillis()))
                 .map(why -> AdminResponses.invalid(why))
                 .orElse(AdminResponses.OK));
+    }
+
+    void diagnostics(DiagnosticsRequest request, AdminCall<DiagnosticsResponse> call) {
+        try {
+            call.respond(DiagnosticsResponse.newBuilder()
+                    .setStatus(AdminResponses.OK)
+                    .addAllFiles(controls.diagnostics().get())
+                    .build());
+        } catch (UncheckedIOException e) {
+            call.end(AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, "cannot read a file: " + e.getCause()));
+        }
     }
 
     void reload(ReloadRequest request, AdminCall<ReloadResponse> call) {

@@ -3,29 +3,29 @@ package io.argosy.broker.protocol.stream;
 import static io.argosy.proto.v1.BulkGrpc.getFetchMethod;
 import static io.argosy.wire.bulk.ProduceFetchRpcDescriptors.PRODUCE_SERVER;
 
-import io.argosy.proto.v1.ProduceRelayGrpc;
-import io.argosy.proto.v1.ProduceResponse;
-import io.argosy.raft.ReplicaId;
-import io.argosy.server.listener.ClientLimits;
-import io.argosy.wire.bulk.InboundProduceRequest;
-import io.argosy.wire.protocol.ClientHeaders;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import java.util.Objects;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.protocol.rocketmq.LongLivedStreamService;
 import io.argosy.broker.protocol.stream.OutboundFetchResponse.Marshaller;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.FetchRequest;
+import io.argosy.proto.v1.ProduceRelayGrpc;
+import io.argosy.proto.v1.ProduceResponse;
+import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientLimits;
 import io.argosy.server.listener.DecompressionRateLimiter;
+import io.argosy.wire.bulk.InboundProduceRequest;
+import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.route.RouteSource.Replica;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -73,7 +73,12 @@ public final class ProduceFetchService implements LongLivedStreamService {
      * @param limits the memory limits, which are shared with all other calls
      */
     public ProduceFetchService(
-            FetchService fetching, ReplicaId self, Supplier<List<Replica>> replicas, ProduceRelayConnections relays, ClientLimits limits, ProduceMeter meter) {
+            FetchService fetching,
+            ReplicaId self,
+            Supplier<List<Replica>> replicas,
+            ProduceRelayConnections relays,
+            ClientLimits limits,
+            ProduceMeter meter) {
         this.fetching = fetching;
         this.layer = fetching.leading();
         this.self = self;

@@ -1,7 +1,5 @@
 package io.argosy.broker.protocol.stream;
 
-import io.argosy.raft.ReplicaId;
-import java.util.stream.IntStream;
 import io.argosy.broker.api.BatchPublisher;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
@@ -20,6 +18,7 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.ProduceOutcome;
 import io.argosy.proto.v1.ProduceResponse;
 import io.argosy.proto.v2.Code;
+import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.DecompressionRateLimiter;
 import io.argosy.wire.access.Quota;
 import io.argosy.wire.batch.CompactBatch;
@@ -32,6 +31,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -175,7 +175,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         View view = layer.leadership().view();
         ProduceForwarder old = forwarder;
         // While no new leader is known, the old one may still respond.
-        if (old != null && (old.isClosed() || view.self() || !view.leader().orElse(old.leader()).equals(old.leader()))) {
+        if (old != null
+                && (old.isClosed()
+                        || view.self()
+                        || !view.leader().orElse(old.leader()).equals(old.leader()))) {
             forwarder = null;
             return Optional.of(old::close);
         }

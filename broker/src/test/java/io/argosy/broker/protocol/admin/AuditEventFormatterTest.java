@@ -87,6 +87,7 @@ class AuditEventFormatterTest {
                         "ListTimers",
                         "ListTransactions",
                         "ListChanges",
+                        "Diagnostics",
                         "CountTimers",
                         "FindMessages",
                         "ExplainMessage",

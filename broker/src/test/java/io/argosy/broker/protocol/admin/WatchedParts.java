@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -55,6 +56,7 @@ final class WatchedParts implements AutoCloseable {
                 new AdminDependencies.ProcessControls(
                         time -> seen("drain"),
                         request -> ReloadResponse.getDefaultInstance(),
+                        List::of,
                         watched(MonotonicScheduler.class, Optional.empty())));
     }
 

@@ -1,8 +1,11 @@
 package io.argosy.server.config;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -58,6 +61,17 @@ public final class ResolvedConfig {
                 Stream.of(keys).filter(key -> !isDefault(key)).findFirst().orElse(keys[0]);
         return origin(culprit) + ": " + culprit.name() + ": " + rule + "; there are "
                 + Stream.of(keys).map(this::described).collect(Collectors.joining(", "));
+    }
+
+    /** Returns the files that are named by the keys whose names match. */
+    public List<Path> paths(Predicate<String> keyName) {
+        return settings.entrySet().stream()
+                .filter(entry -> keyName.test(entry.getKey().name()))
+                .map(entry -> entry.getValue().value())
+                .<Object>flatMap(value -> value instanceof Optional<?> optional ? optional.stream() : Stream.of(value))
+                .filter(Path.class::isInstance)
+                .map(Path.class::cast)
+                .toList();
     }
 
     /** Returns whether the key was not set by any source. */

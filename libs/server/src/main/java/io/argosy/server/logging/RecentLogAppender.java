@@ -13,7 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the latest log events in memory, for support bundles. Debug events are not kept, because they describe single
- * messages. Neither are the texts of libraries, which can quote a client's request.
+ * messages. Only the servers' own loggers keep their text: a library can quote a client's request, and a client in the
+ * same process can quote a message.
  */
 public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
 
@@ -55,8 +56,9 @@ public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
     }
 
     private static String details(ILoggingEvent event) {
-        if (!event.getLoggerName().startsWith("io.argosy.")) {
-            return "(the text of a library is omitted)\n";
+        String logger = event.getLoggerName();
+        if (!logger.startsWith("io.argosy.") || logger.startsWith("io.argosy.client.")) {
+            return "(text omitted)\n";
         }
         String message = String.valueOf(event.getFormattedMessage()).replace('\n', ' ') + "\n";
         return event.getThrowableProxy() == null

@@ -1,7 +1,5 @@
 package io.argosy.wire.route;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
 import io.argosy.proto.v2.Address;
 import io.argosy.proto.v2.AddressScheme;
 import io.argosy.proto.v2.Assignment;
@@ -24,7 +22,9 @@ import io.argosy.wire.route.RouteSource.TopicQueues;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 

@@ -1,9 +1,9 @@
 package io.argosy.wire.route;
 
-import io.argosy.wire.name.HostPortFormat;
 import io.argosy.proto.v1.TopicRoute;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.Permission;
+import io.argosy.wire.name.HostPortFormat;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;

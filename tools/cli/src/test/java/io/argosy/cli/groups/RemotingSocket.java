@@ -12,14 +12,14 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** One connection that sends frames of the RocketMQ remoting protocol. */
-final class RemotingSocket implements AutoCloseable {
+public final class RemotingSocket implements AutoCloseable {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private static final int VERSION_4_9_8 = 409;
     private static final int RESPONSE = 1;
 
-    record Response(int code, String remark, JsonNode fields, String body) {}
+    public record Response(int code, String remark, JsonNode fields, String body) {}
 
     /** The body with which this client responds to a request of the broker, by request code. */
     final Map<Integer, String> responses = new HashMap<>();
@@ -27,13 +27,13 @@ final class RemotingSocket implements AutoCloseable {
     private final Socket socket;
     private int opaque;
 
-    RemotingSocket(String address) throws IOException {
+    public RemotingSocket(String address) throws IOException {
         int colon = address.lastIndexOf(':');
         socket = new Socket(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
         socket.setSoTimeout(60_000);
     }
 
-    Response request(int code, Map<String, String> fields, String body) throws IOException {
+    public Response request(int code, Map<String, String> fields, String body) throws IOException {
         write(code, ++opaque, 0, fields, body);
         DataInputStream in = new DataInputStream(socket.getInputStream());
         while (true) {

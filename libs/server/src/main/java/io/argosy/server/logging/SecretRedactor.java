@@ -1,0 +1,80 @@
+package io.argosy.server.logging;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Removes secrets from text that leaves the cluster in a support bundle. It replaces the given secrets wherever they
+ * occur, and anything that has the form of a credential. Servers do not log secrets; this covers those that a person or
+ * a client has put in the wrong place.
+ */
+public final class SecretRedactor {
+
+    private static final String MASK = "[redacted]";
+
+    /** The length of the shortest secret that is searched for. Shorter ones would match ordinary words and numbers. */
+    private static final int CHARS_MIN = 6;
+
+    /** In each pattern, group 1 stays and the rest of the match is replaced. */
+    private static final List<Pattern> CREDENTIALS = List.of(
+            Pattern.compile("(?s)(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----).*?(?:-----END [A-Z ]{0,40}-----|\\z)"),
+            Pattern.compile("(://)[^/\\s@\"]{1,1000}(?=@)"),
+            Pattern.compile("(?i)((?:secret|password|token|signature|(?:secret|private|api|access)[._-]?key)"
+                    + "(?:=[\"']?|\": ?\"))[^\\s\"',&\\\\]+"));
+
+    /** The secrets by their first characters, longest first, so that the time does not grow with their number. */
+    private final Map<String, List<String>> byPrefix;
+
+    public SecretRedactor(Collection<String> secrets) {
+        byPrefix = secrets.stream()
+                .map(String::strip)
+                .filter(secret -> secret.length() >= CHARS_MIN)
+                .sorted(Comparator.comparingInt(String::length).reversed())
+                .collect(Collectors.groupingBy(secret -> secret.substring(0, CHARS_MIN)));
+    }
+
+    public String redact(String text) {
+        StringBuilder kept = new StringBuilder(text.length());
+        int at = 0;
+        while (at < text.length()) {
+            int length = secretLength(text, at);
+            if (length == 0) {
+                kept.append(text.charAt(at++));
+            } else {
+                kept.append(MASK);
+                at += length;
+            }
+        }
+        String result = kept.toString();
+        for (Pattern credential : CREDENTIALS) {
+            result = credential.matcher(result).replaceAll("$1" + MASK);
+        }
+        return result;
+    }
+
+    /** Returns the length of the secret that starts at the given position, or 0 if none does. */
+    private int secretLength(String text, int at) {
+        String prefix = text.substring(at, Math.min(text.length(), at + CHARS_MIN));
+        for (String secret : byPrefix.getOrDefault(prefix, List.of())) {
+            if (text.startsWith(secret, at)) {
+                return secret.length();
+            }
+        }
+        return 0;
+    }
+
+    /**
+     * Returns the text without secrets, cut to the whole lines that fit into {@code charsMax} and a note. The text is cut
+     * between lines and after redaction, because a part of a secret would not be recognized.
+     */
+    public String redact(String text, int charsMax) {
+        String redacted = redact(text);
+        return redacted.length() <= charsMax
+                ? redacted
+                : redacted.substring(0, redacted.lastIndexOf('\n', charsMax - 1) + 1) + "[truncated]\n";
+    }
+}

@@ -1,0 +1,133 @@
+package io.argosy.cli.support;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.AdminClient.ReplicaResult;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.query.DescribeCluster;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.proto.v1.DiagnosticFile;
+import io.argosy.proto.v1.DiagnosticsRequest;
+import io.argosy.proto.v1.DiagnosticsResponse;
+import io.argosy.server.logging.SecretRedactor;
+import io.argosy.server.process.ServerVersion;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+
+/**
+ * Writes one support bundle. A part that cannot be collected is listed in {@code README.txt} and does not stop the
+ * others, because a bundle is needed most when the cluster is unhealthy.
+ */
+final class SupportBundleWriter {
+
+    /** The size limit of each file about the whole cluster. Replicas limit their own files. */
+    private static final int FILE_CHARS_MAX = 4 << 20;
+
+    /** The paths that may be written. No part starts with a dot, so that unpacking stays within the target directory. */
+    private static final Pattern SAFE_PATH = Pattern.compile("[\\w-][\\w.-]*(/[\\w-][\\w.-]*){0,8}");
+
+    private final ZipOutputStream zip;
+    private final AdminClient admin;
+    private final SecretRedactor redactor = new SecretRedactor(List.of());
+    private final List<String> missing = new ArrayList<>();
+
+    SupportBundleWriter(OutputStream target, AdminClient admin) {
+        this.zip = new ZipOutputStream(target, UTF_8);
+        this.admin = admin;
+    }
+
+    /**
+     * Writes the bundle, and returns a description of each missing part. Does not close the target.
+     *
+     * @throws CommandFailure if every replica rejects the caller
+     */
+    List<String> write(List<Group> groups) throws IOException {
+        List<CommandFailure> rejections = new ArrayList<>();
+        for (Group group : groups) {
+            for (ReplicaResult<DiagnosticsResponse> result :
+                    admin.askEach(group.replicas(), SupportBundleWriter::diagnostics)) {
+                addReplica(group, result);
+                result.failure().filter(CommandFailure::isRejected).ifPresent(rejections::add);
+            }
+        }
+        if (!rejections.isEmpty()
+                && rejections.size()
+                        == groups.stream()
+                                .mapToInt(group -> group.replicas().size())
+                                .sum()) {
+            throw rejections.get(0);
+        }
+        // Only brokers know the users' secrets, so the following files must hold no free text. The health checks of
+        // consumer groups would quote operators' notes and consumers' errors, which can quote a message.
+        addPart(
+                "status.json",
+                each -> new DescribeCluster(false)
+                        .run(admin.access(), each)
+                        .document()
+                        .toPrettyString());
+        add("README.txt", redactor.redact(readme()));
+        zip.finish();
+        zip.flush();
+        return List.copyOf(missing);
+    }
+
+    private static DiagnosticsResponse diagnostics(AdminBlockingStub stub) {
+        try {
+            return stub.diagnostics(DiagnosticsRequest.getDefaultInstance());
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+                throw CommandFailure.unsupported("it runs an older version that cannot provide diagnostics");
+            }
+            throw e;
+        }
+    }
+
+    private void addReplica(Group group, ReplicaResult<DiagnosticsResponse> result) throws IOException {
+        int id = result.replica().replicaId();
+        result.failure().ifPresent(why -> missing.add("replica " + group.name() + "/" + id + ": " + why.getMessage()));
+        for (DiagnosticFile file :
+                result.answer().map(DiagnosticsResponse::getFilesList).orElse(List.of())) {
+            add(group.name() + "/replica-" + id + "/" + file.getName(), file.getText());
+        }
+    }
+
+    /** Adds a file about the cluster. Warnings of the query, such as a skipped broker group, count as missing parts. */
+    private void addPart(String name, Function<BrokerGroupFanOut, String> query) throws IOException {
+        try {
+            String text = query.apply(new BrokerGroupFanOut(warning -> missing.add(name + ": " + warning)));
+            add(name, redactor.redact(text, FILE_CHARS_MAX));
+        } catch (CommandFailure | ArgosyException e) {
+            missing.add(name + ": " + e.getMessage());
+        }
+    }
+
+    private String readme() {
+        StringBuilder text = new StringBuilder("Argosy support bundle\ncreated: " + Instant.now() + "\nCLI version: "
+                + ServerVersion.current() + "\nmissing parts: " + missing.size() + "\n");
+        missing.forEach(part -> text.append("- " + part + "\n"));
+        return text.toString();
+    }
+
+    private void add(String path, String text) throws IOException {
+        if (!SAFE_PATH.matcher(path).matches()) {
+            missing.add("a file with the unsafe name " + path);
+            return;
+        }
+        zip.putNextEntry(new ZipEntry(path));
+        zip.write(text.getBytes(UTF_8));
+        zip.closeEntry();
+    }
+}

@@ -1,0 +1,294 @@
+package io.argosy.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.ReplicaAddresses;
+import io.argosy.cli.groups.RemotingSocket;
+import io.argosy.cli.support.Bundles;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.ClusterDescription;
+import io.argosy.client.ConsumeResult;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.PushConsumer;
+import io.argosy.client.SendReceipt;
+import io.argosy.client.TopicOptions;
+import io.argosy.embedded.DevPorts;
+import io.argosy.embedded.PortBlockReservation;
+import io.argosy.namesrv.Namesrv;
+import io.argosy.namesrv.NamesrvConfig;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.server.config.HostPort;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three replicas behind one address. The balancer sends every connection to the same follower, which is the worst that
+ * an algorithm can do. {@code LoadBalancerIT} repeats this with HAProxy, real processes and RocketMQ's clients.
+ */
+@Timeout(180)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class SharedAddressTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String SECRET = "a-secret-of-all-users";
+    private static final int MESSAGES = 200;
+
+    private static final int HEARTBEAT = 34;
+    private static final int MEMBER_LIST = 38;
+    private static final int ROUTE = 105;
+
+    @TempDir
+    private static Path folder;
+
+    private final SortedMap<Integer, Broker> brokers = new TreeMap<>();
+    private PortBlockReservation ports;
+    private TcpBalancer balancer;
+    private Namesrv namesrv;
+    private Path secretFile;
+    private Path userSecretFile;
+    private HostPort shared;
+
+    @BeforeAll
+    void start() throws IOException {
+        ports = PortBlockReservation.take(1);
+        balancer = new TcpBalancer();
+        shared = new HostPort("127.0.0.1", balancer.port());
+        secretFile = Files.writeString(folder.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef");
+        userSecretFile = Files.writeString(folder.resolve("user.secret"), SECRET);
+        namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
+        DevPorts own = ports.ports();
+        own.addresses().keySet().forEach(id -> brokers.put(id, startBroker(id, own.addresses())));
+        await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(CompletionException.class)
+                .until(() -> broker(1).node().bootstrap().join() != null);
+        TestClusters.awaitReady(brokers.values(), namesrv);
+        balancer.pointAt(broker(leader() % 3 + 1).clientAddress().port());
+        withSecret("user", "create", "root", "--superuser", "--secret-from", userSecretFile.toString());
+        withSecret("user", "create", "guest", "--secret-from", userSecretFile.toString());
+    }
+
+    private Broker startBroker(int id, SortedMap<Integer, ReplicaAddresses> internal) {
+        SortedMap<Integer, ReplicaAddresses> advertised = new TreeMap<>(internal);
+        advertised.replaceAll((any, own) -> new ReplicaAddresses(shared, own.peer(), own.admin()));
+        HostPort ops = new HostPort("127.0.0.1", 0);
+        BrokerConfig config = BrokerConfig.local(
+                id,
+                advertised,
+                ops,
+                folder.resolve("broker-" + id),
+                secretFile,
+                List.of(namesrv.registrationAddress()));
+        ReplicaAddresses own = requireNonNull(internal.get(id));
+        return Broker.start(
+                config.withListen(new BrokerConfig.Listen(own.client(), own.peer(), own.admin(), ops))
+                        .withRaft(new BrokerConfig.Raft(
+                                RaftConfig.ElectionTiming.relaxed(3),
+                                RaftConfig.ReplicationLimits.DEFAULT,
+                                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30))),
+                FatalErrorHandler.HALT);
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        brokers.values().forEach(Broker::close);
+        namesrv.close();
+        balancer.close();
+        ports.close();
+    }
+
+    private Broker broker(int id) {
+        return requireNonNull(brokers.get(id));
+    }
+
+    private int leader() {
+        return brokers.keySet().stream()
+                .filter(id -> broker(id).node().status().leading())
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void withSecret(String... words) {
+        Run run = run(words, "--endpoints=" + namesrv.clientAddress(), "--secret-file=" + secretFile);
+        assertThat(run.code()).as(run.err()).isZero();
+    }
+
+    private Run throughBalancer(String... words) {
+        return run(words, "--endpoints=" + shared, "--user=root", "--user-secret-file=" + userSecretFile);
+    }
+
+    private static Run run(String[] words, String... options) {
+        List<String> all = new ArrayList<>(List.of(words));
+        all.addAll(List.of(options));
+        all.add("--timeout=60s");
+        return Run.of(all.toArray(String[]::new));
+    }
+
+    private ArgosyClient client(String user) {
+        return ArgosyClient.builder()
+                .endpoints(shared.toString())
+                .accessKey(user, SECRET)
+                .requestTimeout(Duration.ofSeconds(20))
+                .build();
+    }
+
+    @Test
+    @Order(1)
+    void routesOfBrokersAndNameServersNameOnlyTheSharedAddress() throws IOException {
+        for (HostPort server : List.of(shared, namesrv.clientAddress())) {
+            try (RemotingSocket socket = new RemotingSocket(server.toString());
+                    ArgosyClient client = TestClusters.client(server.toString())) {
+                String route = socket.request(ROUTE, Map.of("topic", "new"), "").body();
+
+                assertThat(Pattern.compile("[\\d.]+:\\d+")
+                                .matcher(route)
+                                .results()
+                                .map(MatchResult::group))
+                        .containsOnly(shared.toString());
+                assertThat(client.describeCluster().groups().get(0).replicas())
+                        .extracting(ClusterDescription.Replica::clientAddress)
+                        .containsOnly(shared.toString());
+            }
+        }
+    }
+
+    @Test
+    @Order(2)
+    void aRemotingConsumerOnANewConnectionIsNotToldThatItIsNoMember() throws IOException {
+        Map<String, String> group = Map.of("consumerGroup", "remoting");
+        try (RemotingSocket other = consumer("other");
+                RemotingSocket reconnected = new RemotingSocket(shared.toString())) {
+            assertThat(other.request(MEMBER_LIST, group, "").body()).contains("other");
+
+            assertThat(reconnected.request(MEMBER_LIST, group, "").remark()).contains("has not sent a heartbeat");
+        }
+    }
+
+    private RemotingSocket consumer(String id) throws IOException {
+        RemotingSocket socket = new RemotingSocket(shared.toString());
+        String heartbeat = "{\"clientID\":\"" + id + "\",\"consumerDataSet\":[{\"groupName\":\"remoting\"}]}";
+        assertThat(socket.request(HEARTBEAT, Map.of(), heartbeat).code()).isZero();
+        return socket;
+    }
+
+    @Test
+    @Order(3)
+    void theCliReportsEachReplicaAndSendsMessages() throws IOException {
+        assertThat(throughBalancer("cluster", "status", "-o", "json").json().findValuesAsText("role"))
+                .map(String::toLowerCase)
+                .containsExactlyInAnyOrder("leader", "follower", "follower");
+        assertThat(throughBalancer("produce", "cli", "-m", "hello").code()).isZero();
+        assertThat(throughBalancer("consume", "cli", "--group", "cli", "--count", "1")
+                        .out())
+                .contains("hello");
+    }
+
+    @Test
+    @Order(4)
+    void theLeaderChecksThePermissionsOfAForwardedProducer() {
+        withSecret("acl", "grant", "guest", "subscribe", "topic:cli");
+        withSecret("cluster", "access", "on", "--yes");
+        try (ArgosyClient client = client("guest");
+                Producer producer = client.producer().build()) {
+            assertThatThrownBy(() -> producer.send(Message.of("cli", new byte[1])))
+                    .isInstanceOf(ArgosyException.Refused.class)
+                    .hasMessageContaining("user 'guest' lacks the permission to publish topic:cli");
+        }
+    }
+
+    @Test
+    @Order(5)
+    @SuppressWarnings("try") // The push consumer works in the background.
+    void argosyClientsLoseAndRepeatNoSendWhenTheLeaderStops() {
+        Set<String> pushed = ConcurrentHashMap.newKeySet();
+        List<String> pulled = new ArrayList<>();
+        List<String> bodies =
+                IntStream.range(0, 2 * MESSAGES).mapToObj(Integer::toString).toList();
+        try (ArgosyClient client = client("root")) {
+            client.admin().createTopic("orders", new TopicOptions().queues(1));
+            client.admin().createTopic("large");
+            try (Producer producer = client.producer().deliveryTimeout(PATIENCE).build();
+                    PullConsumer pull = client.pullConsumer("pull").build();
+                    PushConsumer push = client.pushConsumer("push")
+                            .subscribe("orders")
+                            .listener(message -> {
+                                pushed.add(new String(message.body(), UTF_8));
+                                return ConsumeResult.SUCCESS;
+                            })
+                            .build()) {
+                pull.assignTopic("orders");
+                producer.send(Message.of("large", new byte[4 << 20]));
+                List<CompletableFuture<SendReceipt>> receipts = new ArrayList<>();
+                for (String body : bodies) {
+                    if (receipts.size() == MESSAGES) {
+                        receipts.get(0).join();
+                        int leader = leader();
+                        broker(leader).close();
+                        brokers.remove(leader);
+                    }
+                    receipts.add(producer.sendAsync(Message.of("orders", body.getBytes(UTF_8))));
+                }
+                receipts.forEach(CompletableFuture::join);
+
+                await().atMost(PATIENCE).until(() -> {
+                    pull.poll(Duration.ofMillis(100)).forEach(message -> pulled.add(new String(message.body(), UTF_8)));
+                    return pulled.size() >= bodies.size() && pushed.size() == bodies.size();
+                });
+            }
+        }
+
+        assertThat(pulled).isEqualTo(bodies);
+    }
+
+    @Test
+    @Order(6)
+    void aSupportBundleHasTheRunningReplicasAndListsTheStoppedOne() throws IOException {
+        int stopped = 1 + 2 + 3 - brokers.firstKey() - brokers.lastKey();
+        Path out = folder.resolve("bundle.zip");
+
+        Run run = throughBalancer("support-bundle", "--out", out.toString());
+
+        assertThat(run.code()).as(run.err()).isEqualTo(CliExitCodes.PARTIAL);
+        Map<String, String> files = Bundles.unpack(Files.readAllBytes(out));
+        assertThat(files.get("README.txt")).contains("- replica g1/" + stopped + ": ");
+        assertThat(files).doesNotContainKey("g1/replica-" + stopped + "/metrics.txt");
+        for (int id : brokers.keySet()) {
+            assertThat(files.get("g1/replica-" + id + "/metrics.txt"))
+                    .containsPattern("(?m)^argosy_raft_leader\\S* " + (id == leader() ? 1 : 0));
+        }
+    }
+}

@@ -1,0 +1,197 @@
+package io.argosy.cli.support;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.Run;
+import io.argosy.cli.SettingsGroups;
+import io.argosy.cli.TestClusters;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.PushConsumer;
+import io.argosy.embedded.DevCluster;
+import io.argosy.embedded.DevPorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** {@code argosy support-bundle}. {@code SharedAddressTest} covers a replica that is down. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class SupportBundleTest {
+
+    private static final String USER_SECRET = "planted-user-secret";
+    private static final String BODY = "planted-message-body";
+
+    @TempDir
+    private static Path folder;
+
+    private DevCluster cluster;
+    private Path userSecretFile;
+
+    @BeforeAll
+    void start() throws IOException {
+        cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone);
+        userSecretFile = Files.writeString(folder.resolve("user.secret"), USER_SECRET);
+        ok("user", "create", "shop", "--secret-from", userSecretFile.toString());
+        ok("topic", "create", "orders", "--queues", "1");
+    }
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    private Run ok(String... words) {
+        Run run = Run.at(cluster, words);
+        assertThat(run.code()).as(run.err()).isZero();
+        return run;
+    }
+
+    @Test
+    void plantedSecretsAndBodiesAreAbsent() throws Exception {
+        String clusterSecret = Files.readString(cluster.secretFile()).strip();
+        String secrets = clusterSecret + " " + USER_SECRET;
+        ok("raft", "log-level", "trace", "--replica", "1");
+        failOnAMessageAndQuoteIt();
+        ok("raft", "log-level", "info", "--replica", "1");
+        ok("group", "pause", "billing", "--for", "1h", "--reason", "marker " + secrets);
+        LoggerFactory.getLogger("io.argosy.broker.Planted").error("marker " + secrets, new IOException(secrets));
+        LoggerFactory.getLogger("io.grpc.Planted").error(BODY);
+        plantEvidence(secrets);
+        Path out = folder.resolve("planted.zip");
+
+        String threadName = Thread.currentThread().getName();
+        Thread.currentThread().setName("marker " + secrets);
+        try {
+            ok("support-bundle", "--out", out.toString());
+        } finally {
+            Thread.currentThread().setName(threadName);
+        }
+
+        Map<String, String> files = Bundles.unpack(Files.readAllBytes(out));
+        files.forEach((name, text) -> assertThat(text).as(name).doesNotContain(clusterSecret, USER_SECRET, BODY));
+        for (String planted : new String[] {"log.txt", "threads.txt", "evidence/20270115-090000-000/what.txt"}) {
+            assertThat(files.get("g1/replica-1/" + planted)).as(planted).contains("marker [redacted] [redacted]");
+        }
+        assertThat(files.get("g1/replica-1/metrics.txt")).contains("argosy_raft_leader");
+        assertThat(files.get("g1/replica-1/audit.txt")).contains("create topic", "marker [redacted]");
+        assertThat(files.get("status.json")).contains("\"ClusterStatus\"");
+        assertThat(files.get("README.txt")).contains("missing parts: 0");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(out)))
+                .isEqualTo("rw-------");
+    }
+
+    /** Makes the broker hold a consumer's error text that quotes a message body. */
+    @SuppressWarnings("try") // The consumer works in the background.
+    private void failOnAMessageAndQuoteIt() {
+        ok("produce", "orders", "-m", BODY);
+        try (ArgosyClient client = TestClusters.client(cluster.endpoints());
+                PushConsumer consumer = client.pushConsumer("billing")
+                        .subscribe("orders")
+                        .tellFailures(true)
+                        .listener(message -> {
+                            throw new IOException("cannot parse " + new String(message.body(), UTF_8));
+                        })
+                        .build()) {
+            Awaitility.await()
+                    .until(() -> Run.at(cluster, "group", "explain", "billing", "--for=1ms", "-o", "json")
+                            .out()
+                            .contains(BODY));
+        }
+    }
+
+    private void plantEvidence(String secrets) throws IOException {
+        Path data;
+        try (Stream<Path> paths = Files.list(folder.resolve("data"))) {
+            data = paths.filter(
+                            path -> Files.isDirectory(path) && path.toString().endsWith("-1"))
+                    .findFirst()
+                    .orElseThrow();
+        }
+        Path crash = Files.createDirectories(data.resolve("evidence/20270115-090000-000"));
+        Files.writeString(crash.resolve("what.txt"), "marker " + secrets);
+        Path heapDump = Files.writeString(crash.resolve("heap.hprof"), BODY);
+        Files.createSymbolicLink(crash.resolve("state.txt"), heapDump);
+    }
+
+    @Test
+    void aHyphenWritesOnlyTheZipFileToStandardOutput() throws Exception {
+        Path out = folder.resolve("piped.zip");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-Duser.home=" + folder,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        ArgosyMain.class.getName(),
+                        "support-bundle",
+                        "--out",
+                        "-",
+                        "--timeout=60s",
+                        "--endpoints=" + cluster.endpoints(),
+                        "--secret-file=" + cluster.secretFile())
+                .redirectOutput(out.toFile())
+                .redirectError(folder.resolve("piped.err").toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+
+        assertThat(process.exitValue())
+                .as(Files.readString(folder.resolve("piped.err")))
+                .isZero();
+        assertThat(Bundles.unpack(Files.readAllBytes(out))).containsKeys("README.txt", "g1/replica-1/threads.txt");
+    }
+
+    @Test
+    void anOrdinaryUserIsRejectedAndLeavesNoFile() {
+        Path out = folder.resolve("rejected.zip");
+
+        Run run = Run.of(
+                "support-bundle",
+                "--out=" + out,
+                "--endpoints=" + cluster.endpoints(),
+                "--user=shop",
+                "--user-secret-file=" + userSecretFile);
+
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.err()).contains("not a superuser");
+        assertThat(out).doesNotExist();
+    }
+
+    @Test
+    void anExistingFileIsKept() {
+        Run run = Run.at(cluster, "support-bundle", "--out", userSecretFile.toString());
+
+        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
+        assertThat(userSecretFile).hasContent(USER_SECRET);
+    }
+
+    @Test
+    void aReplicaOfAnOlderVersionIsListed(@TempDir Path other) throws IOException {
+        Path out = other.resolve("old.zip");
+        try (SettingsGroups withoutDiagnostics = new SettingsGroups(other, "old")) {
+            assertThat(withoutDiagnostics
+                            .run("support-bundle", "--out", out.toString())
+                            .code())
+                    .isEqualTo(CliExitCodes.PARTIAL);
+        }
+
+        assertThat(Bundles.unpack(Files.readAllBytes(out)).get("README.txt"))
+                .contains("- replica old/1: it runs an older version");
+    }
+}
