@@ -49,7 +49,10 @@ record AdvertisedListenerCheck(BrokerConfig config) {
                 .map(ReplicaAddresses::peer)
                 .anyMatch(peer ->
                         lookUp(peer).filter(AdvertisedListenerCheck::isHere).isEmpty());
-        String name = "set replicas." + config.replica() + "." + port + " to an address of this machine that " + who
+        String key = config.hosts().isPresent()
+                ? "this machine's entry in hosts"
+                : "replicas." + config.replica() + "." + port;
+        String name = "set " + key + " to an address of this machine that " + who
                 + " reach" + (port.equals("client") ? ", or advertisedClientAddress" : "");
         String open = "set " + port + ".host: 0.0.0.0";
         return SystemCheckResult.fine(port + " address", told + ", listens on " + listen, "one that " + who + " reach")

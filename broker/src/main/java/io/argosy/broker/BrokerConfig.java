@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import io.argosy.broker.hosts.HostList;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.raft.RaftConfig;
@@ -14,6 +15,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -24,6 +26,8 @@ import java.util.stream.Collectors;
  * @param group the name of the broker group (the Raft group that this broker is a replica of)
  * @param replica the ID of this replica in the broker group
  * @param replicas the addresses of all replicas of the broker group, including this one
+ * @param hosts the host list, if the broker group is configured with one. {@code replicas} then has the first ID of
+ *     every other host
  * @param peerAddressOverrides the addresses at which this replica reaches peers behind a proxy or NAT, by replica ID
  * @param listen the addresses that this process binds
  * @param dataFolder the data directory, which only this process may use
@@ -46,6 +50,7 @@ public record BrokerConfig(
         String group,
         int replica,
         SortedMap<Integer, ReplicaAddresses> replicas,
+        Optional<HostList> hosts,
         Map<Integer, HostPort> peerAddressOverrides,
         Listen listen,
         Path dataFolder,
@@ -114,6 +119,7 @@ public record BrokerConfig(
                 BrokerConfigKeys.GROUP_DEFAULT,
                 replica,
                 replicas,
+                Optional.empty(),
                 Map.of(),
                 new Listen(self.client(), self.peer(), self.admin(), ops),
                 dataFolder,
@@ -133,35 +139,41 @@ public record BrokerConfig(
 
     /** Returns a copy with another broker group name. */
     public BrokerConfig withGroup(String other) {
-        return with(other, listen, tls, raft, backup);
+        return with(other, replica, listen, tls, raft, backup);
     }
 
     /** Returns a copy with other Raft settings, for tests. */
     public BrokerConfig withRaft(Raft other) {
-        return with(group, listen, tls, other, backup);
+        return with(group, replica, listen, tls, other, backup);
     }
 
     /** Returns a copy with other listen addresses. The advertised addresses stay the same. */
     public BrokerConfig withListen(Listen other) {
-        return with(group, other, tls, raft, backup);
+        return with(group, replica, other, tls, raft, backup);
     }
 
     /** Returns a copy with other TLS settings. */
     public BrokerConfig withTls(ServerTlsConfig other) {
-        return with(group, listen, other, raft, backup);
+        return with(group, replica, listen, other, raft, backup);
     }
 
     /** Returns a copy with other backup settings. */
     public BrokerConfig withBackup(BackupConfig other) {
-        return with(group, listen, tls, raft, other);
+        return with(group, replica, listen, tls, raft, other);
+    }
+
+    /** Returns a copy with another replica ID of this host's slot. Requires a host list. */
+    BrokerConfig withReplica(int id) {
+        return with(group, id, listen, tls, raft, backup);
     }
 
     private BrokerConfig with(
-            String newGroup, Listen newListen, ServerTlsConfig newTls, Raft newRaft, BackupConfig newBackup) {
+            String newGroup, int newReplica, Listen newListen, ServerTlsConfig newTls, Raft newRaft, BackupConfig newBackup) {
         return new BrokerConfig(
                 newGroup,
-                replica,
-                replicas,
+                newReplica,
+                hosts.map(list -> list.replicas(newReplica)).orElse(replicas),
+                hosts,
                 peerAddressOverrides,
                 newListen,
                 dataFolder,
@@ -177,6 +189,12 @@ public record BrokerConfig(
                 registrationHeartbeat,
                 groupExpiry,
                 newBackup);
+    }
+
+    /** Returns the configured addresses of a replica. With a host list, these are the addresses of the ID's slot. */
+    public Optional<ReplicaAddresses> addressesOf(int replicaId) {
+        return hosts.flatMap(list -> list.atSlot(HostList.slotOf(replicaId)))
+                .or(() -> Optional.ofNullable(replicas.get(replicaId)));
     }
 
     /** Returns the configuration of the Raft node. */

@@ -2,6 +2,8 @@ package io.argosy.broker;
 
 import static io.argosy.wire.name.ResourceNames.GROUP_CHARS_MAX;
 
+import io.argosy.broker.hosts.HostList;
+import io.argosy.broker.hosts.OwnSlotFinder;
 import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
 import io.argosy.broker.state.topic.TopicDefaults;
 import io.argosy.broker.state.topic.TopicLimits;
@@ -51,25 +53,30 @@ final class BrokerConfigKeys {
                     Pattern.compile("[a-zA-Z0-9_-]{1," + GROUP_CHARS_MAX + "}"), "1 to 120 letters, digits, - and _"),
             GROUP_DEFAULT,
             "Name of the broker group. Clients see it as the broker name");
-    static final ConfigKey<Integer> REPLICA = ConfigKey.required(
+    static final ConfigKey<Optional<Integer>> REPLICA = ConfigKey.of(
             "replica",
-            REPLICA_ID,
-            "ID of this replica in its broker group. Never reuse an ID with another data directory");
-    static final ConfigKey<SortedMap<Integer, ReplicaAddresses>> REPLICAS = ConfigKey.required(
+            ConfigValueType.optional(REPLICA_ID),
+            Optional.empty(),
+            "ID of this replica in its broker group; required unless hosts is set. Never reuse an ID with another"
+                    + " data directory");
+    static final ConfigKey<SortedMap<Integer, ReplicaAddresses>> REPLICAS = ConfigKey.of(
             "replicas",
             ReplicaAddresses.MAP,
-            "Client, peer and admin addresses of all replicas of the broker group, including this one");
+            Collections.emptySortedMap(),
+            "Client, peer and admin addresses of all replicas of the broker group, including this one; required"
+                    + " unless hosts is set");
     static final ConfigKey<SortedMap<Integer, HostPort>> PEER_ADDRESS_OVERRIDES = ConfigKey.of(
             "peerAddressOverrides",
             ConfigValueType.mapOf(REPLICA_ID, ConfigValueType.hostPort()),
             Collections.unmodifiableSortedMap(new TreeMap<>()),
             "Addresses that this replica uses for its peers instead of those in replicas, for example"
                     + " behind a proxy or NAT");
-    static final ConfigKey<Optional<HostPort>> ADVERTISED_CLIENT_ADDRESS = ConfigKey.of(
+    static final ConfigKey<Optional<String>> ADVERTISED_CLIENT_ADDRESS = ConfigKey.of(
             "advertisedClientAddress",
-            ConfigValueType.optional(ConfigValueType.hostPort()),
+            ConfigValueType.optional(HostKeys.ADDRESS_PATTERN),
             Optional.empty(),
-            "Address that clients are given for this replica instead of its client address in replicas");
+            "Address that clients are given for this replica instead of its client address in replicas. With"
+                    + " hosts, it applies to every replica, and {slot} stands for the replica's position in hosts");
     static final ConfigKey<Path> DATA_FOLDER = ConfigKey.of(
             "dataFolder",
             ConfigValueType.path(),
@@ -243,6 +250,9 @@ final class BrokerConfigKeys {
 
     static final List<ConfigKey<?>> ALL = List.of(
             GROUP,
+            HostKeys.HOSTS,
+            HostKeys.SELF,
+            HostKeys.BOOTSTRAP_AT,
             REPLICA,
             REPLICAS,
             PEER_ADDRESS_OVERRIDES,
@@ -317,18 +327,16 @@ final class BrokerConfigKeys {
                 ELECTION_MIN,
                 c -> new ElectionTiming(c.get(TICK), c.get(HEARTBEAT), c.get(ELECTION_MIN), c.get(ELECTION_MAX)));
         ServerTlsConfig tls = ServerConfigKeys.encryption(config);
+        Optional<HostList> hosts = HostKeys.hostList(config, OwnSlotFinder.SYSTEM);
         return config.build(
                 REPLICAS,
                 c -> new BrokerConfig(
                         c.get(GROUP),
-                        c.get(REPLICA),
-                        replicas(c),
+                        hosts.map(HostList::ownSlot).or(() -> c.get(REPLICA)).orElseThrow(),
+                        hosts.map(list -> list.replicas(list.ownSlot())).orElseGet(() -> replicas(c)),
+                        hosts,
                         c.get(PEER_ADDRESS_OVERRIDES),
-                        new BrokerConfig.Listen(
-                                new HostPort(c.get(ServerConfigKeys.CLIENT_HOST), c.get(CLIENT_PORT)),
-                                new HostPort(c.get(PEER_HOST), c.get(PEER_PORT)),
-                                new HostPort(c.get(ADMIN_HOST), c.get(ADMIN_PORT)),
-                                new HostPort(c.get(ServerConfigKeys.OPS_HOST), c.get(OPS_PORT))),
+                        HostKeys.listen(c, hosts),
                         c.get(DATA_FOLDER),
                         c.get(ServerConfigKeys.SECRET_FILE),
                         c.get(NAMESRV),
@@ -350,7 +358,7 @@ final class BrokerConfigKeys {
      * heartbeat interval shorter than the Raft tick. Each message names the keys involved.
      */
     private static List<String> conflicts(ResolvedConfig config) {
-        List<String> conflicts = new ArrayList<>();
+        List<String> conflicts = new ArrayList<>(HostKeys.conflicts(config));
         Duration heartbeat = config.get(HEARTBEAT);
         Duration electionMin = config.get(ELECTION_MIN);
         if (heartbeat.compareTo(config.get(TICK)) < 0) {
@@ -378,10 +386,10 @@ final class BrokerConfigKeys {
      * with port forwarding, but usually a mistake.
      */
     static List<String> warnings(ResolvedConfig config) {
-        int self = config.get(REPLICA);
-        ReplicaAddresses told = config.get(REPLICAS).get(self);
+        ReplicaAddresses told =
+                config.get(REPLICA).map(config.get(REPLICAS)::get).orElse(null);
         if (told == null) {
-            return List.of();
+            return HostKeys.warnings(config);
         }
         List<String> warnings = new ArrayList<>();
         warnOfPort(config, CLIENT_PORT, "client", told.client(), "clients are", warnings);
@@ -410,7 +418,7 @@ final class BrokerConfigKeys {
             List<String> warnings) {
         if (config.get(own) != 0 && config.get(own) != told.port()) {
             warnings.add(config.origin(own) + ": " + own.name() + " is " + config.get(own) + ", but replicas."
-                    + config.get(REPLICA) + "." + part + " is " + told + ": " + whoIsSent
+                    + config.get(REPLICA).orElseThrow() + "." + part + " is " + told + ": " + whoIsSent
                     + " sent there. Use the same port for both, unless the port is forwarded");
         }
     }
@@ -418,8 +426,9 @@ final class BrokerConfigKeys {
     private static SortedMap<Integer, ReplicaAddresses> replicas(ResolvedConfig config) {
         SortedMap<Integer, ReplicaAddresses> replicas = new TreeMap<>(config.get(REPLICAS));
         config.get(ADVERTISED_CLIENT_ADDRESS)
+                .map(HostPort::parse)
                 .ifPresent(client -> replicas.computeIfPresent(
-                        config.get(REPLICA), (id, self) -> new ReplicaAddresses(client, self.peer(), self.admin())));
+                        config.get(REPLICA).orElseThrow(), (id, self) -> new ReplicaAddresses(client, self.peer(), self.admin())));
         return replicas;
     }
 

@@ -47,9 +47,22 @@ final class ReplicaAddressBook {
     }
 
     Optional<HostPort> admin(ReplicaId id) {
-        return Optional.ofNullable(config.replicas().get(id.value()))
+        Optional<RaftMember> member = member(id);
+        return member.map(this::configured)
+                .orElseGet(() -> config.addressesOf(id.value()))
                 .map(ReplicaAddresses::admin)
-                .or(() -> member(id).flatMap(m -> service(m, ADMIN)));
+                .or(() -> member.flatMap(m -> service(m, ADMIN)));
+    }
+
+    /**
+     * Returns the addresses that the configuration has for a member. A replacement that joined from another machine
+     * than the host list names for its slot has none, because the list is outdated.
+     */
+    private Optional<ReplicaAddresses> configured(RaftMember member) {
+        int id = member.id().value();
+        return config.addressesOf(id)
+                .filter(found -> config.replicas().containsKey(id)
+                        || found.peer().toString().equals(member.peerAddress()));
     }
 
     /**
@@ -70,8 +83,7 @@ final class ReplicaAddressBook {
     }
 
     private Optional<ReplicaAddress> advertised(RaftMember member) {
-        Optional<ReplicaAddresses> configured =
-                Optional.ofNullable(config.replicas().get(member.id().value()));
+        Optional<ReplicaAddresses> configured = configured(member);
         Optional<HostPort> client = configured.map(ReplicaAddresses::client).or(() -> service(member, CLIENT));
         Optional<HostPort> admin = configured.map(ReplicaAddresses::admin).or(() -> service(member, ADMIN));
         return client.flatMap(

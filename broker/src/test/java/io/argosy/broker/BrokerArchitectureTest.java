@@ -40,8 +40,8 @@ class BrokerArchitectureTest {
     private static final String[] LEADER = packages("leader");
     private static final String[] PROTOCOLS = packages("protocol", "metrics", "log.search");
 
-    /** The root package assembles the process and may use every layer. */
-    private static final String[] ASSEMBLY = {ROOT};
+    /** These packages assemble the process and may use every layer. */
+    private static final String[] ASSEMBLY = {ROOT, ROOT + ".hosts"};
 
     private static final List<String[]> BOTTOM_TO_TOP = List.of(LOG, STATE, API, LEADER, PROTOCOLS, ASSEMBLY);
 

@@ -25,6 +25,9 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
 
     static final String DEFAULT_ORIGIN = "default";
 
+    /** A variable of the Compose file, which must not be taken for a misspelling of the broker key {@code hosts}. */
+    private static final String COMPOSE_HOST = "ARGOSY_HOST";
+
     public ConfigSources {
         environment = Map.copyOf(environment);
         flags = List.copyOf(flags);
@@ -91,7 +94,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 String name = namesByVariable.get(variable);
                 if (name != null) {
                     rawByName.put(name, new RawValue(text, variable));
-                } else {
+                } else if (!variable.equals(COMPOSE_HOST)) {
                     nearest(variable, namesByVariable.keySet(), 2)
                             .ifPresent(similar -> problems.add("environment: unknown variable '" + variable
                                     + "'; did you mean '" + similar + "'?"));

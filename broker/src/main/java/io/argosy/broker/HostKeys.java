@@ -1,0 +1,184 @@
+package io.argosy.broker;
+
+import static io.argosy.broker.BrokerConfigKeys.ADMIN_HOST;
+import static io.argosy.broker.BrokerConfigKeys.ADMIN_PORT;
+import static io.argosy.broker.BrokerConfigKeys.ADVERTISED_CLIENT_ADDRESS;
+import static io.argosy.broker.BrokerConfigKeys.CLIENT_PORT;
+import static io.argosy.broker.BrokerConfigKeys.OPS_PORT;
+import static io.argosy.broker.BrokerConfigKeys.PEER_ADDRESS_OVERRIDES;
+import static io.argosy.broker.BrokerConfigKeys.PEER_HOST;
+import static io.argosy.broker.BrokerConfigKeys.PEER_PORT;
+import static io.argosy.broker.BrokerConfigKeys.REPLICA;
+import static io.argosy.broker.BrokerConfigKeys.REPLICAS;
+
+import io.argosy.broker.hosts.HostEntry;
+import io.argosy.broker.hosts.HostList;
+import io.argosy.broker.hosts.OwnSlotFinder;
+import io.argosy.server.config.ConfigKey;
+import io.argosy.server.config.ConfigValueType;
+import io.argosy.server.config.HostPort;
+import io.argosy.server.config.ResolvedConfig;
+import io.argosy.server.config.ServerConfigKeys;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Defines and validates the keys {@code hosts}, {@code self} and {@code bootstrap.at}, which let all replicas of a
+ * broker group share one configuration file. They are the alternative to {@code replica} and {@code replicas}.
+ */
+final class HostKeys {
+
+    /** The placeholder in {@code advertisedClientAddress} that stands for each host's slot. */
+    private static final String SLOT = "{slot}";
+
+    /** An address that may contain {@code {slot}} in its host or its port. */
+    static final ConfigValueType<String> ADDRESS_PATTERN = new ConfigValueType<>(
+            "address",
+            "host:port",
+            text -> {
+                var unused = forSlot(text, HostList.SLOTS_MAX);
+                return text;
+            },
+            text -> text);
+
+    static final ConfigKey<List<HostEntry>> HOSTS = ConfigKey.of(
+            "hosts",
+            HostEntry.LIST,
+            List.of(),
+            "Hosts of the broker group, instead of replica and replicas. The list must be the same on all of them;"
+                    + " append to it, but never reorder it. With host:port, the client, peer, admin and metrics"
+                    + " ports are that port and the next three");
+    static final ConfigKey<Optional<String>> SELF = ConfigKey.of(
+            "self",
+            ConfigValueType.optional(ConfigValueType.text(Pattern.compile("\\S+"), "an entry of hosts, or 1 to 9")),
+            Optional.empty(),
+            "Entry of hosts that stands for this broker, or its position. By default, the entry with this"
+                    + " machine's host name or one of its addresses");
+    static final ConfigKey<Optional<Instant>> BOOTSTRAP_AT = ConfigKey.of(
+            "bootstrap.at",
+            ConfigValueType.optional(new ConfigValueType<>(
+                    "time", "a time such as 2027-01-15T09:00:00Z", HostKeys::parseTime, Instant::toString)),
+            Optional.empty(),
+            "Start of the hour in which the hosts create the broker group if all of them are empty. Store a fixed"
+                    + " time; never compute it at each start. Without this key, run `argosy raft bootstrap`");
+
+    private HostKeys() {}
+
+    private static Instant parseTime(String text) {
+        try {
+            return OffsetDateTime.parse(text.replaceFirst(" ", "T")).toInstant();
+        } catch (DateTimeParseException e) {
+            throw new IllegalArgumentException("'" + text + "' is not a date and time with a UTC offset", e);
+        }
+    }
+
+    /** Returns an error for each key that is missing or misplaced, given how the replicas are configured. */
+    static List<String> conflicts(ResolvedConfig config) {
+        List<String> conflicts = new ArrayList<>();
+        if (!config.get(HOSTS).isEmpty()) {
+            Stream.of(REPLICA, REPLICAS, PEER_ADDRESS_OVERRIDES)
+                    .filter(key -> isSet(config, key))
+                    .forEach(key -> conflicts.add(config.conflict(key.name() + " cannot be used with hosts", key, HOSTS)));
+            return conflicts;
+        }
+        Stream.of(REPLICA, REPLICAS)
+                .filter(key -> !isSet(config, key))
+                .forEach(key -> conflicts.add("key '" + key.name() + "' must be set, in the file, as " + key.variable()
+                        + " or with --" + key.name() + "=... (allowed: "
+                        + key.type().allowed() + "), unless 'hosts' is set"));
+        Stream.of(SELF, BOOTSTRAP_AT)
+                .filter(key -> isSet(config, key))
+                .forEach(key -> conflicts.add(config.conflict(key.name() + " requires hosts", key)));
+        if (config.get(ADVERTISED_CLIENT_ADDRESS).filter(text -> text.contains(SLOT)).isPresent()) {
+            conflicts.add(config.conflict(SLOT + " requires hosts", ADVERTISED_CLIENT_ADDRESS));
+        }
+        return conflicts;
+    }
+
+    private static boolean isSet(ResolvedConfig config, ConfigKey<?> key) {
+        return !key.defaultValue().equals(Optional.of(config.get(key)));
+    }
+
+    /**
+     * Returns the host list, or empty if the configuration uses {@code replica} and {@code replicas}.
+     *
+     * @throws io.argosy.server.config.ConfigException if the list does not identify this process, or its ports overlap
+     */
+    static Optional<HostList> hostList(ResolvedConfig config, OwnSlotFinder machine) {
+        List<HostEntry> hosts = config.get(HOSTS);
+        if (hosts.isEmpty()) {
+            return Optional.empty();
+        }
+        List<ReplicaAddresses> addresses = config.build(HOSTS, HostKeys::addresses);
+        int ownSlot = config.get(SELF)
+                .map(self -> config.build(SELF, c -> OwnSlotFinder.named(hosts, self)))
+                .orElseGet(() -> config.build(HOSTS, c -> machine.ofThisMachine(hosts)));
+        return Optional.of(new HostList(addresses, ownSlot, config.get(BOOTSTRAP_AT)));
+    }
+
+    private static List<ReplicaAddresses> addresses(ResolvedConfig config) {
+        List<ReplicaAddresses> all = new ArrayList<>();
+        Set<HostPort> used = new HashSet<>();
+        for (HostEntry entry : config.get(HOSTS)) {
+            HostPort client = entry.address(0, config.get(CLIENT_PORT));
+            HostPort peer = entry.address(HostEntry.PEER_OFFSET, config.get(PEER_PORT));
+            HostPort admin = entry.address(HostEntry.ADMIN_OFFSET, config.get(ADMIN_PORT));
+            for (HostPort address : List.of(client, peer, admin)) {
+                if (address.port() == 0) {
+                    throw new IllegalArgumentException("the client, peer and admin ports must not be 0");
+                }
+                if (!used.add(address)) {
+                    throw new IllegalArgumentException(
+                            "two hosts would use " + address + ": keep the ports of one machine at least 4 apart");
+                }
+            }
+            int slot = all.size() + 1;
+            all.add(new ReplicaAddresses(
+                    config.get(ADVERTISED_CLIENT_ADDRESS)
+                            .map(pattern -> forSlot(pattern, slot))
+                            .orElse(client),
+                    peer,
+                    admin));
+        }
+        return all;
+    }
+
+    private static HostPort forSlot(String pattern, int slot) {
+        return HostPort.parse(pattern.replace(SLOT, Integer.toString(slot)));
+    }
+
+    /** Returns the listen addresses. The port of this process's {@code host:port} entry replaces the default ports. */
+    static BrokerConfig.Listen listen(ResolvedConfig config, Optional<HostList> hosts) {
+        OptionalInt own = hosts.map(list -> config.get(HOSTS).get(list.ownSlot() - 1).clientPort())
+                .orElse(OptionalInt.empty());
+        return new BrokerConfig.Listen(
+                new HostPort(config.get(ServerConfigKeys.CLIENT_HOST), port(config, CLIENT_PORT, own, 0)),
+                new HostPort(config.get(PEER_HOST), port(config, PEER_PORT, own, HostEntry.PEER_OFFSET)),
+                new HostPort(config.get(ADMIN_HOST), port(config, ADMIN_PORT, own, HostEntry.ADMIN_OFFSET)),
+                new HostPort(config.get(ServerConfigKeys.OPS_HOST), port(config, OPS_PORT, own, HostEntry.OPS_OFFSET)));
+    }
+
+    private static int port(ResolvedConfig config, ConfigKey<Integer> key, OptionalInt ownClientPort, int offset) {
+        return ownClientPort.isPresent() && config.isDefault(key) ? ownClientPort.getAsInt() + offset : config.get(key);
+    }
+
+    /** Returns a warning for each port that the other hosts need, but that listens only on the default loopback address. */
+    static List<String> warnings(ResolvedConfig config) {
+        boolean remote = config.get(HOSTS).stream()
+                .anyMatch(entry -> !AdvertisedListenerCheck.isLoopback(new HostPort(entry.host(), 0)));
+        return Stream.of(PEER_HOST, ADMIN_HOST)
+                .filter(key -> remote && config.isDefault(key))
+                .map(key -> config.origin(HOSTS) + ": the other hosts cannot reach this broker, because " + key.name()
+                        + " is " + config.get(key) + ". Set '" + key.name() + ": 0.0.0.0'")
+                .toList();
+    }
+}

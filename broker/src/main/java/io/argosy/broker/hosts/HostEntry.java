@@ -1,0 +1,98 @@
+package io.argosy.broker.hosts;
+
+import io.argosy.server.config.ConfigValueType;
+import io.argosy.server.config.HostPort;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * One entry of the configuration key {@code hosts}: {@code HOST} or {@code HOST:PORT}.
+ *
+ * @param host a host name or an IP address, without brackets
+ * @param clientPort the client port, which the peer, admin and metrics ports follow; empty if the port keys apply
+ */
+public record HostEntry(String host, OptionalInt clientPort) {
+
+    /** The distances of the other ports from the client port of a {@code HOST:PORT} entry. */
+    public static final int PEER_OFFSET = 1;
+
+    public static final int ADMIN_OFFSET = 2;
+    public static final int OPS_OFFSET = 3;
+
+    private static final int CLIENT_PORT_MAX = 65_535 - OPS_OFFSET;
+    private static final Pattern HOST =
+            Pattern.compile("[a-zA-Z0-9_][a-zA-Z0-9_.-]{0,252}|[0-9a-fA-F.]*:[0-9a-fA-F.]*:[0-9a-fA-F.:]*");
+    private static final Pattern WILDCARD = Pattern.compile("0\\.0\\.0\\.0|[0:]*:[0:]*");
+
+    /** Parses and formats the value of {@code hosts}. An empty list means that the key is not set. */
+    public static final ConfigValueType<List<HostEntry>> LIST = new ConfigValueType<>(
+            "list of hosts",
+            "up to " + HostList.SLOTS_MAX + " of host or host:port",
+            HostEntry::parseAll,
+            all -> all.stream().map(HostEntry::toString).collect(Collectors.joining(",")));
+
+    public HostEntry {
+        if (!HOST.matcher(host).matches()) {
+            throw new IllegalArgumentException("'" + host + "' is not a host name or an IP address");
+        }
+        if (WILDCARD.matcher(host).matches()) {
+            throw new IllegalArgumentException(
+                    "'" + host + "' is a wildcard address: use an address at which the other hosts reach this one");
+        }
+        if (clientPort.isPresent() && (clientPort.getAsInt() < 1 || clientPort.getAsInt() > CLIENT_PORT_MAX)) {
+            throw new IllegalArgumentException("port " + clientPort.getAsInt() + " is outside 1.." + CLIENT_PORT_MAX);
+        }
+    }
+
+    /**
+     * Parses one entry. An IPv6 address needs brackets only if a port follows it.
+     *
+     * @throws IllegalArgumentException with a user-facing message if the text is invalid
+     */
+    public static HostEntry parse(String text) {
+        if (text.startsWith("[") && text.endsWith("]")) {
+            return new HostEntry(text.substring(1, text.length() - 1), OptionalInt.empty());
+        }
+        boolean oneColon = text.indexOf(':') >= 0 && text.indexOf(':') == text.lastIndexOf(':');
+        if (oneColon || text.startsWith("[")) {
+            HostPort address = HostPort.parse(text);
+            return new HostEntry(address.host(), OptionalInt.of(address.port()));
+        }
+        return new HostEntry(text, OptionalInt.empty());
+    }
+
+    private static List<HostEntry> parseAll(String text) {
+        List<HostEntry> all =
+                ConfigValueType.parts(text).stream().map(HostEntry::parse).toList();
+        if (all.size() > HostList.SLOTS_MAX) {
+            throw new IllegalArgumentException(all.size() + " hosts are too many for one broker group");
+        }
+        Set<String> seen = new HashSet<>();
+        for (HostEntry entry : all) {
+            if (!seen.add(entry.toString().toLowerCase(Locale.ROOT))) {
+                throw new IllegalArgumentException("'" + entry + "' occurs twice");
+            }
+        }
+        return all;
+    }
+
+    /**
+     * Returns the address of one of this host's ports.
+     *
+     * @param offset the port's distance from the client port, which applies if the entry has a port
+     * @param configured the port to use if the entry has none
+     */
+    public HostPort address(int offset, int configured) {
+        return new HostPort(host, clientPort.isPresent() ? clientPort.getAsInt() + offset : configured);
+    }
+
+    @Override
+    public String toString() {
+        return clientPort.isPresent() ? new HostPort(host, clientPort.getAsInt()).toString() : host;
+    }
+}

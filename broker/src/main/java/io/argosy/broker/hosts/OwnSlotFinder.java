@@ -1,0 +1,120 @@
+package io.argosy.broker.hosts;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the entry of {@code hosts} that stands for this process: by the key {@code self}, else by the machine's host
+ * name, else by its network addresses.
+ *
+ * @param hostName supplies the machine's host name, if it is known
+ * @param isLocal tests whether a host name or IP address resolves to an address of this machine
+ */
+public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<String> isLocal) {
+
+    public static final OwnSlotFinder SYSTEM =
+            new OwnSlotFinder(OwnSlotFinder::systemHostName, OwnSlotFinder::resolvesToThisMachine);
+
+    private static final Logger log = LoggerFactory.getLogger(OwnSlotFinder.class);
+
+    private static final Path KERNEL_HOST_NAME = Path.of("/proc/sys/kernel/hostname");
+    private static final Pattern SLOT = Pattern.compile("[1-9]");
+    private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
+
+    /**
+     * Returns the slot that the key {@code self} names: a slot number, an entry, or an entry's host name.
+     *
+     * @throws IllegalArgumentException with a user-facing message unless exactly one entry matches
+     */
+    public static int named(List<HostEntry> hosts, String self) {
+        List<Integer> slots = SLOT.matcher(self).matches()
+                ? List.of(Integer.parseInt(self))
+                : slots(hosts, entry -> entry.equals(HostEntry.parse(self)));
+        if (slots.isEmpty()) {
+            slots = slots(hosts, entry -> isSameName(entry.host(), self));
+        }
+        if (slots.size() != 1 || slots.get(0) > hosts.size()) {
+            throw new IllegalArgumentException("'" + self + "' matches " + (slots.size() > 1 ? "several" : "none")
+                    + " of the hosts " + hosts + ": use one of these entries, or its position from 1 to "
+                    + hosts.size());
+        }
+        return slots.get(0);
+    }
+
+    /**
+     * Returns the slot of this machine.
+     *
+     * @throws IllegalArgumentException with a user-facing message unless exactly one entry matches
+     */
+    public int ofThisMachine(List<HostEntry> hosts) {
+        Optional<String> name = hostName.get();
+        List<Integer> slots = name.map(own -> slots(hosts, entry -> isSameName(entry.host(), own)))
+                .filter(found -> found.size() == 1)
+                .orElseGet(() -> slots(hosts, entry -> isLocal.test(entry.host())));
+        if (slots.size() != 1) {
+            throw new IllegalArgumentException((slots.isEmpty() ? "none" : "more than one") + " of the hosts " + hosts
+                    + " has the name or an address of this machine"
+                    + name.map(own -> " (" + own + ")").orElse("")
+                    + ": name this broker's entry with the key 'self', ARGOSY_SELF or --self=HOST");
+        }
+        return slots.get(0);
+    }
+
+    private static List<Integer> slots(List<HostEntry> hosts, Predicate<HostEntry> matches) {
+        return IntStream.rangeClosed(1, hosts.size())
+                .filter(slot -> matches.test(hosts.get(slot - 1)))
+                .boxed()
+                .toList();
+    }
+
+    /** Returns whether two host names are equal, or one is the first label of the other. */
+    private static boolean isSameName(String one, String other) {
+        String a = one.toLowerCase(Locale.ROOT);
+        String b = other.toLowerCase(Locale.ROOT);
+        return a.equals(b) || isFirstLabel(a, b) || isFirstLabel(b, a);
+    }
+
+    private static boolean isFirstLabel(String label, String name) {
+        return !IP_ADDRESS.matcher(name).matches() && label.indexOf('.') < 0 && name.startsWith(label + ".");
+    }
+
+    /** Prefers the kernel's value, because {@link InetAddress#getLocalHost} fails if the name does not resolve. */
+    private static Optional<String> systemHostName() {
+        try {
+            return Optional.of(
+                    Files.exists(KERNEL_HOST_NAME)
+                            ? Files.readString(KERNEL_HOST_NAME).strip()
+                            : InetAddress.getLocalHost().getHostName());
+        } catch (IOException e) {
+            log.debug("the host name of this machine is unknown", e);
+            return Optional.empty();
+        }
+    }
+
+    private static boolean resolvesToThisMachine(String host) {
+        try {
+            for (InetAddress address : InetAddress.getAllByName(host)) {
+                if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
+                    return true;
+                }
+            }
+        } catch (UnknownHostException | SocketException e) {
+            log.debug("cannot tell whether host={} is this machine", host, e);
+        }
+        return false;
+    }
+}
