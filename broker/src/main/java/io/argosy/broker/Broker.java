@@ -1,6 +1,8 @@
 package io.argosy.broker;
 
 import io.argosy.broker.ConfigReloader.ConfigSource;
+import io.argosy.broker.hosts.MembershipAgent;
+import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.metrics.BrokerMetrics;
@@ -56,6 +58,7 @@ public final class Broker implements AutoCloseable {
     private final LeaderWiring layer;
     private final BrokerListenerWiring ports;
     private final MaintenanceScheduler housekeeping;
+    private final Optional<MembershipAgent> membership;
     private final HostPort clientAddress;
     private final HostPort opsAddress;
 
@@ -86,11 +89,17 @@ public final class Broker implements AutoCloseable {
                 lifecycle -> new Broker(new BrokerContext(config, clock, failure), Optional.empty(), disk, lifecycle));
     }
 
-    /** Starts a broker whose configuration operators can reload from {@code source}. */
+    /**
+     * Starts a broker whose configuration operators can reload from {@code source}. With a host list, the broker uses
+     * the replica ID in its data directory, and must run under a {@link BrokerSupervisor}.
+     */
     static Broker start(
             BrokerConfig config, ConfigSource source, Disk disk, InstantSource clock, FatalErrorHandler failure) {
+        BrokerConfig identified = config.hosts()
+                .map(hosts -> config.withReplica(new ReplicaIdFile(disk, config.dataFolder()).read(hosts.ownSlot())))
+                .orElse(config);
         return ComponentLifecycle.start(lifecycle ->
-                new Broker(new BrokerContext(config, clock, failure), Optional.of(source), disk, lifecycle));
+                new Broker(new BrokerContext(identified, clock, failure), Optional.of(source), disk, lifecycle));
     }
 
     /** Starts the components in dependency order. {@link ComponentLifecycle} stops them in reverse order. */
@@ -110,7 +119,13 @@ public final class Broker implements AutoCloseable {
         housekeeping = startHousekeeping(replica, layer, ports, admin, lifecycle);
         registration.start();
         ports.openForClients(lifecycle);
-        registerReadiness(replica, ports, registration.registrar, lifecycle);
+        membership = config.hosts()
+                .map(hosts -> lifecycle.add(
+                        "membership agent",
+                        new MembershipAgent(
+                                config, raft, new ReplicaIdFile(disk, config.dataFolder()), ground.prover, ground.clock)));
+        membership.ifPresent(MembershipAgent::start);
+        registerReadiness(replica, ports, registration.registrar, membership, lifecycle);
 
         clientAddress = config.listen().client().withPort(ports.plane.port());
         opsAddress = config.listen().ops().withPort(replica.ops.port());
@@ -195,6 +210,7 @@ public final class Broker implements AutoCloseable {
             ReplicaWiring replica,
             BrokerListenerWiring ports,
             NameServerRegistrar registrar,
+            Optional<MembershipAgent> membership,
             ComponentLifecycle lifecycle) {
         ReadinessChecks readiness = replica.readiness;
         ReplicaReadiness ready = new ReplicaReadiness(
@@ -203,7 +219,8 @@ public final class Broker implements AutoCloseable {
                 replica.transport::peerRejection,
                 ports.catchingUp);
         readiness.check("cluster", ports::gone);
-        readiness.check("replica", ready::problem);
+        readiness.check(
+                "replica", () -> membership.map(agent -> agent.problem(ready::problem)).orElseGet(ready::problem));
         readiness.check("peers", replica.transport::copyRejection);
         readiness.check("name servers", registrar::rejectionAtStart);
         readiness.note("name servers", registrar::rejection);
@@ -217,6 +234,11 @@ public final class Broker implements AutoCloseable {
         return cluster.own().stream()
                 .flatMap(group -> group.replicas().stream())
                 .anyMatch(replica -> replica.id() == id);
+    }
+
+    /** Returns a future that completes if this broker must be restarted because it has stored another replica ID. */
+    CompletableFuture<Void> replicaIdChanged() {
+        return membership.map(MembershipAgent::idChanged).orElseGet(CompletableFuture::new);
     }
 
     /** Returns the client address, with the port that was actually bound. */

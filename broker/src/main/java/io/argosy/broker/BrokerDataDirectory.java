@@ -2,12 +2,15 @@ package io.argosy.broker;
 
 import static io.argosy.broker.leader.retention.LogCapacity.freeSpace;
 
+import io.argosy.broker.hosts.HostList;
+import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.leader.retention.LogSizeLimit;
 import io.argosy.broker.protocol.admin.ReplicaStopReasonExchange;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateCorruptionPolicy;
 import io.argosy.broker.state.store.StateStoreException;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.node.FatalErrorHandler;
@@ -44,6 +47,7 @@ final class BrokerDataDirectory {
         store = openStore(config, context.raftConfig, disk);
         handOver = new StoreHolder(store);
         lifecycle.onStop("store", handOver);
+        config.hosts().ifPresent(hosts -> requireOwnStore(config, hosts, store, disk));
         state = openState(
                 config, new StateCorruptionPolicy(() -> canRebuildState(store, context.self), context.clock, e -> {
                     stops.announce(
@@ -74,13 +78,26 @@ final class BrokerDataDirectory {
         }
     }
 
+    /** Rejects a data directory whose log names it under another replica ID than the host list gives this process. */
+    private static void requireOwnStore(BrokerConfig config, HostList hosts, DiskReplicaStore store, Disk disk) {
+        Optional<RaftMember> other = store.membership().stream()
+                .flatMap(group -> group.members().stream())
+                .filter(member -> member.isStore(store.storeUuid()) && member.id().value() != config.replica())
+                .findFirst();
+        if (other.isPresent()) {
+            throw new ReplicaIdFile(disk, config.dataFolder()).belongsTo(other.get().id().value(), hosts.ownSlot());
+        }
+    }
+
     static ServerStartException rejected(BrokerConfig config, CorruptStoreException e) {
+        String replacement = config.hosts().isPresent()
+                ? "move the directory's contents elsewhere and start the broker again"
+                : "start a new one with an unused id and an empty data directory, then run: argosy raft replace"
+                        + " --replica " + config.replica() + " --with ID --peer HOST:PORT";
         return new ServerStartException(
                 ExitCode.DATA_FOLDER_REFUSED,
                 "data directory " + config.dataFolder() + " must not be used: " + e.getMessage()
-                        + " To replace this replica, start a new one with an unused id and an empty data directory,"
-                        + " then run: argosy raft replace --replica " + config.replica()
-                        + " --with ID --peer HOST:PORT",
+                        + " To replace this replica, " + replacement,
                 e);
     }
 

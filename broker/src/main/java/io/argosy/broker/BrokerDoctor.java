@@ -2,7 +2,6 @@ package io.argosy.broker;
 
 import io.argosy.raft.RaftConfig.StorageConfig;
 import io.argosy.server.config.ConfigException;
-import io.argosy.server.config.ServerArguments;
 import io.argosy.server.doctor.DiskChecks;
 import io.argosy.server.doctor.LinuxSystemInfo;
 import io.argosy.server.doctor.SystemCheckResult;
@@ -45,8 +44,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
         List<SystemCheckResult> findings = new ArrayList<>(system(machine));
         BrokerConfig config;
         try {
-            config = BrokerConfigKeys.configOf(new ServerArguments(configFile, List.of(), true, false, false)
-                    .load(BrokerConfigKeys.ALL, environment));
+            config = BrokerConfigFile.read(configFile, environment);
         } catch (ConfigException e) {
             findings.add(configFile
                     .map(

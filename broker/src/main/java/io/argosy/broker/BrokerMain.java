@@ -54,7 +54,9 @@ public final class BrokerMain {
                         @Override
                         public AutoCloseable start(Supplier<ResolvedConfig> again) {
                             var source = new ConfigSource(config, again);
-                            return Broker.start(bound, source, disk, clock, FatalErrorHandler.HALT);
+                            return BrokerSupervisor.start(
+                                    () -> Broker.start(bound, source, disk, clock, FatalErrorHandler.HALT),
+                                    FatalErrorHandler.HALT);
                         }
 
                         @Override

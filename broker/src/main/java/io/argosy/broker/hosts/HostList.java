@@ -28,7 +28,7 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
     public static final Duration BOOTSTRAP_PERIOD = Duration.ofHours(1);
 
     /** How long before {@code bootstrap.at} it may be created, because another machine's clock chose that time. */
-    static final Duration CLOCK_SKEW_MAX = Duration.ofMinutes(5);
+    private static final Duration CLOCK_SKEW_MAX = Duration.ofMinutes(5);
 
     public HostList {
         addresses = List.copyOf(addresses);
@@ -45,6 +45,13 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
     /** Returns the addresses of a slot, or empty if the list has no such slot. */
     public Optional<ReplicaAddresses> atSlot(int slot) {
         return slot >= 1 && slot <= addresses.size() ? Optional.of(addresses.get(slot - 1)) : Optional.empty();
+    }
+
+    /** Returns whether {@code bootstrap.at} permits an automatic bootstrap at the given time. */
+    boolean isBootstrapPeriod(Instant now) {
+        return bootstrapAt
+                .filter(at -> !now.isBefore(at.minus(CLOCK_SKEW_MAX)) && now.isBefore(at.plus(BOOTSTRAP_PERIOD)))
+                .isPresent();
     }
 
     /** Returns the addresses of this process. */

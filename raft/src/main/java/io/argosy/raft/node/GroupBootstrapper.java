@@ -92,6 +92,21 @@ final class GroupBootstrapper {
     }
 
     /**
+     * Finishes an interrupted bootstrap on this replica alone, by storing the initial membership that a peer has. That
+     * membership must name this replica's data directory, so a wiped directory cannot take over an old identity.
+     */
+    CompletableFuture<Void> finishFrom(ReplicaId source) {
+        return named(source, UNREACHABLE, transport.describeStore(source)).thenCompose(theirs -> {
+            RaftMember self = describeSelf.get().member();
+            Membership initial = theirs.initialMembership()
+                    .filter(membership -> membership.voters().contains(self))
+                    .orElseThrow(() -> new BootstrapException(
+                            at(source) + " does not report a group that was created with replica " + self));
+            return adoptSelf.apply(config.groupName(), initial);
+        });
+    }
+
+    /**
      * Chooses the initial membership. It is a new one if all configured peers have empty data directories. Otherwise it
      * is the membership that an interrupted bootstrap stored, which must match all configured peers.
      */

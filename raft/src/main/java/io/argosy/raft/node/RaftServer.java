@@ -5,6 +5,7 @@ import io.argosy.raft.RaftAdminResult;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
 import io.argosy.raft.storage.Disk;
@@ -189,6 +190,17 @@ public final class RaftServer implements RaftNode {
     @Override
     public CompletableFuture<UUID> bootstrap() {
         return replica.bootstrap();
+    }
+
+    /**
+     * Finishes an interrupted {@link #bootstrap} on this replica, even if other replicas are down.
+     *
+     * @param source a configured peer that has already joined the group
+     * @return a future that fails with a {@link BootstrapException} unless the group was created with this replica's
+     *     data directory
+     */
+    public CompletableFuture<Void> finishBootstrap(ReplicaId source) {
+        return replica.finishBootstrap(source);
     }
 
     @Override

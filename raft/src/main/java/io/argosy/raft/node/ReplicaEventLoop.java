@@ -497,6 +497,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         return bootstrapper.bootstrap();
     }
 
+    CompletableFuture<Void> finishBootstrap(ReplicaId source) {
+        return bootstrapper.finishFrom(source);
+    }
+
     AdminOperations operations() {
         return operators;
     }
@@ -548,7 +552,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private StoreDescription describe() {
-        return new StoreDescription(new RaftMember(self, store.storeUuid()), membership);
+        return new StoreDescription(new RaftMember(self, store.storeUuid()), membership, store.initialMembership());
     }
 
     private CompletableFuture<Void> adopt(String groupName, Membership adopted, long recoveryEpoch) {

@@ -422,7 +422,11 @@ public final class GrpcPeerTransport implements PeerTransport {
                     ? Optional.empty()
                     : Optional.of(membership(answer.getMembership()));
             ReplicaId id = new ReplicaId(answer.getReplicaId());
-            return new StoreDescription(new RaftMember(id, RaftFrameCodec.decodeUuid(answer.getStoreUuid())), group);
+            Optional<Membership> initial = answer.getInitialMembership().isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(membership(answer.getInitialMembership()));
+            return new StoreDescription(
+                    new RaftMember(id, RaftFrameCodec.decodeUuid(answer.getStoreUuid())), group, initial);
         } catch (BadFrameException | IllegalArgumentException e) {
             throw Status.INTERNAL.withDescription(e.getMessage()).asRuntimeException();
         }
@@ -661,6 +665,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                     .membership()
                     .ifPresent(group -> response.setGroupUuid(RaftFrameCodec.encode(group.groupUuid()))
                             .setMembership(encoded(group)));
+            description.initialMembership().map(GrpcPeerTransport::encoded).ifPresent(response::setInitialMembership);
             answer.onNext(response.build());
             answer.onCompleted();
         }

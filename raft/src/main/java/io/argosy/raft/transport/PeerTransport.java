@@ -59,8 +59,14 @@ public interface PeerTransport extends AutoCloseable {
      * The identity and group of a replica's store.
      *
      * @param membership empty while the store belongs to no group
+     * @param initialMembership the membership with which the group was created; empty if the replica does not report it
      */
-    record StoreDescription(RaftMember member, Optional<Membership> membership) {}
+    record StoreDescription(RaftMember member, Optional<Membership> membership, Optional<Membership> initialMembership) {
+
+        public StoreDescription(RaftMember member, Optional<Membership> membership) {
+            this(member, membership, Optional.empty());
+        }
+    }
 
     /**
      * Receives transport events. The transport must hold no lock while it calls this listener, because the callback may

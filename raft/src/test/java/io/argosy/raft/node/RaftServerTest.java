@@ -265,6 +265,9 @@ class RaftServerTest {
                     .hasCauseInstanceOf(RaftNode.BootstrapException.class)
                     .hasMessageContaining("replica 1 at")
                     .hasMessageContaining("is not empty");
+            assertThatThrownBy(() -> replicas.node(2).finishBootstrap(Replicas.id(1)).join())
+                    .hasCauseInstanceOf(RaftNode.BootstrapException.class)
+                    .hasMessageContaining("does not report a group that was created with replica 2");
             assertThat(replicas.node(2).status().nonMember()).isTrue();
             assertThat(replicas.node(3).status().nonMember()).isTrue();
             assertThat(replicas.all()).noneMatch(node -> node.status().leading());
@@ -288,6 +291,24 @@ class RaftServerTest {
 
             replicas.commit("complete");
             replicas.awaitCommands(List.of("complete")::equals);
+        }
+    }
+
+    @Test
+    void aReplicaFinishesAnInterruptedBootstrapAloneAfterTheMembershipHasChanged() throws IOException {
+        try (Replicas replicas = three().startAll()) {
+            network.adoptions(Replicas.id(3), false);
+            assertThatThrownBy(() -> replicas.node(1).bootstrap().join()).hasMessageContaining("did not adopt");
+            replicas.commit("before");
+            replicas.node(replicas.leader()).operations().setPriority(Replicas.id(3), 1).join();
+            replicas.stop(2);
+
+            replicas.node(3).finishBootstrap(Replicas.id(1)).join();
+
+            replicas.commit("after");
+            replicas.awaitCommands(List.of("before", "after")::equals);
+            assertThat(replicas.node(3).log().readBlocking(1, 1).get(0).payload())
+                    .isEqualTo(replicas.node(1).log().readBlocking(1, 1).get(0).payload());
         }
     }
 

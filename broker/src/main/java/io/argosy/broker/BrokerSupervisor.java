@@ -1,0 +1,77 @@
+package io.argosy.broker;
+
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.server.process.ExitCode;
+import io.argosy.server.process.ServerStartException;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a broker, and restarts it within this process when it has stored another replica ID. A broker does that only if
+ * it is configured with {@code hosts} and its data directory is new (ADR 48).
+ */
+final class BrokerSupervisor implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(BrokerSupervisor.class);
+
+    private final Supplier<Broker> starter;
+    private final FatalErrorHandler failure;
+
+    // Guarded by this object's monitor, so that a shutdown waits for a restart in progress.
+    private Broker broker;
+    private boolean closed;
+
+    private BrokerSupervisor(Supplier<Broker> starter, FatalErrorHandler failure) {
+        this.starter = starter;
+        this.failure = failure;
+        this.broker = starter.get();
+    }
+
+    /**
+     * Starts a broker.
+     *
+     * @param failure called if a restart fails
+     * @throws ServerStartException if the first start fails
+     */
+    static BrokerSupervisor start(Supplier<Broker> starter, FatalErrorHandler failure) {
+        BrokerSupervisor supervisor = new BrokerSupervisor(starter, failure);
+        supervisor.watch();
+        return supervisor;
+    }
+
+    /** Returns the broker that runs now. */
+    synchronized Broker broker() {
+        return broker;
+    }
+
+    private void watch() {
+        var unused = broker().replicaIdChanged().thenRun(() -> {
+            Thread thread = new Thread(this::restart, "broker-restart");
+            // The JVM would exit between the two brokers if only daemon threads were left.
+            thread.setDaemon(false);
+            thread.start();
+        });
+    }
+
+    private synchronized void restart() {
+        if (closed) {
+            return;
+        }
+        try {
+            broker.close();
+            broker = starter.get();
+            watch();
+        } catch (RuntimeException | Error e) {
+            log.error("the broker cannot restart with its new replica ID", e);
+            ExitCode code = e instanceof ServerStartException start ? start.exitCode() : ExitCode.START_FAILED;
+            failure.failed(code.value(), e);
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        broker.close();
+    }
+}

@@ -1,0 +1,335 @@
+package io.argosy.broker.hosts;
+
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.ReplicaAddresses;
+import io.argosy.broker.hosts.MembershipPlanner.History;
+import io.argosy.proto.v1.AddLearner;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.ChangeMembershipRequest;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.DescribeRoutesRequest;
+import io.argosy.proto.v1.DescribeRoutesResponse;
+import io.argosy.proto.v1.RoutesGrpc;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.node.RaftServer;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.DaemonThreads;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes this replica a voter of its broker group without an operator: it creates the group, joins it, or replaces the
+ * previous replica of its slot. One thread repeatedly observes the hosts and carries out the step that {@link
+ * MembershipPlanner} chooses. While the replica is a voter that knows its leader, the agent sends no requests.
+ */
+public final class MembershipAgent implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(MembershipAgent.class);
+
+    private static final Duration INTERVAL = Duration.ofMillis(500);
+
+    /** The pause after a rejected or failed step, and while an operator is needed. */
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
+
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
+
+    private final BrokerConfig config;
+    private final HostList hosts;
+    private final RaftServer raft;
+    private final ReplicaIdFile idFile;
+    private final HostConnections connections;
+    private final InstantSource clock;
+    private final Thread thread;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final CompletableFuture<Void> idChanged = new CompletableFuture<>();
+
+    /** Why the replica is not a voter yet, as of the latest observation. */
+    private volatile Optional<String> reason;
+
+    private volatile boolean wasReady;
+
+    /** Whether the ID file is known to exist. Confined to the agent's thread. */
+    private boolean idStored;
+
+    /**
+     * Creates an agent that does nothing before {@link #start}.
+     *
+     * @param config a configuration with a host list
+     */
+    public MembershipAgent(
+            BrokerConfig config, RaftServer raft, ReplicaIdFile idFile, PeerProver prover, InstantSource clock) {
+        this.config = config;
+        this.hosts = config.hosts().orElseThrow();
+        this.raft = raft;
+        this.idFile = idFile;
+        this.connections = new HostConnections(prover);
+        this.clock = clock;
+        this.thread = DaemonThreads.named("membership-" + config.replica()).newThread(this::run);
+        this.reason = raft.status().groupUuid().isEmpty()
+                ? Optional.of("the data directory is empty; contacting the other hosts")
+                : Optional.empty();
+    }
+
+    /** Starts the agent. Call this once the admin port is open, because the leader queries it. */
+    public void start() {
+        thread.start();
+    }
+
+    /** Returns a future that completes when another replica ID is stored, and the broker must be restarted. */
+    public CompletableFuture<Void> idChanged() {
+        return idChanged;
+    }
+
+    /**
+     * Returns why the replica is not ready, or empty if it is. After a start, the replica must also have the whole log,
+     * so that a rolling restart does not stop the last replica that has it.
+     *
+     * @param general the readiness check that applies to every replica
+     */
+    public Optional<String> problem(Supplier<Optional<String>> general) {
+        RaftStatus status = raft.status();
+        Optional<String> problem =
+                status.failure().isPresent() || isActiveVoter(status) ? general.get() : reason.or(general);
+        if (problem.isPresent() || wasReady) {
+            return problem;
+        }
+        // Read the status again: backfilling begins with the snapshot that may just have ended the catch-up.
+        if (raft.status().backfilling()) {
+            return Optional.of("this replica is still backfilling older messages");
+        }
+        wasReady = true;
+        return Optional.empty();
+    }
+
+    private static boolean isActiveVoter(RaftStatus status) {
+        return !status.nonMember() && status.leader().isPresent();
+    }
+
+    private void run() {
+        try {
+            Duration pause = Duration.ZERO;
+            while (!idChanged.isDone() && !closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
+                try {
+                    pause = perform(plan());
+                } catch (ExecutionException e) {
+                    pause = retryAfter(HostConnections.describe(e), e);
+                } catch (IOException | TimeoutException | RuntimeException e) {
+                    pause = retryAfter(e.toString(), e);
+                }
+            }
+        } catch (InterruptedException e) {
+            log.debug("the membership agent was stopped");
+        } finally {
+            connections.disconnect();
+        }
+    }
+
+    private Duration retryAfter(String cause, Exception failure) {
+        log.debug("a membership step failed", failure);
+        report("cannot join or create the broker group yet, retrying: " + cause, true);
+        return RETRY_INTERVAL;
+    }
+
+    private MembershipStep plan() throws IOException, InterruptedException {
+        RaftStatus status = raft.status();
+        if (isActiveVoter(status) && isAloneInSlot(status)) {
+            storeId();
+            connections.disconnect();
+            return new MembershipStep.None();
+        }
+        Map<Integer, CompletableFuture<DescribeReplicaResponse>> requests = new TreeMap<>();
+        for (int slot = 1; slot <= hosts.addresses().size(); slot++) {
+            if (slot != hosts.ownSlot()) {
+                requests.put(
+                        slot,
+                        connections.call(
+                                hosts.atSlot(slot).orElseThrow().admin(),
+                                AdminGrpc.getDescribeReplicaMethod(),
+                                DescribeReplicaRequest.getDefaultInstance(),
+                                STATUS_TIMEOUT));
+            }
+        }
+        SortedMap<Integer, ReplicaReport> reports = new TreeMap<>();
+        SortedMap<Integer, String> failures = new TreeMap<>();
+        for (var request : requests.entrySet()) {
+            try {
+                reports.put(request.getKey(), ReplicaReport.of(request.getValue().get()));
+            } catch (ExecutionException e) {
+                failures.put(request.getKey(), HostConnections.describe(e));
+            }
+        }
+        // Read the local status last, so that it is at least as recent as what the other hosts say about this store.
+        reports.put(hosts.ownSlot(), ReplicaReport.of(config.group(), raft.status()));
+        History history = history(reports);
+        return new MembershipPlanner(hosts, reports, failures, history, clock.instant()).next();
+    }
+
+    private boolean isAloneInSlot(RaftStatus status) {
+        return status.membership().stream()
+                .flatMap(membership -> membership.members().stream())
+                .map(member -> member.id().value())
+                .noneMatch(id -> HostList.slotOf(id) == hosts.ownSlot() && id < config.replica());
+    }
+
+    /** Records any evidence of the broker group on disk, because name servers forget a group that stays away. */
+    private History history(Map<Integer, ReplicaReport> reports) throws IOException, InterruptedException {
+        if (idFile.exists()) {
+            return History.EXISTED;
+        }
+        boolean reported = reports.values().stream()
+                .anyMatch(report -> report.group().isPresent() && report.groupName().equals(config.group()));
+        History history = reported ? History.EXISTED : askNameServers(clock.instant());
+        if (history == History.EXISTED) {
+            storeId();
+        }
+        return history;
+    }
+
+    private History askNameServers(Instant now) throws InterruptedException {
+        if (config.nameServers().isEmpty()) {
+            return History.NEW;
+        }
+        if (!hosts.isBootstrapPeriod(now)) {
+            return History.UNKNOWN;
+        }
+        DescribeRoutesRequest request =
+                DescribeRoutesRequest.newBuilder().setOwnGroup(config.group()).build();
+        List<CompletableFuture<DescribeRoutesResponse>> responses = config.nameServers().stream()
+                .map(server -> connections.call(server, RoutesGrpc.getDescribeRoutesMethod(), request, STATUS_TIMEOUT))
+                .toList();
+        History history = History.UNKNOWN;
+        for (CompletableFuture<DescribeRoutesResponse> response : responses) {
+            try {
+                if (response.get().getGroupsList().stream()
+                        .anyMatch(group -> group.getName().equals(config.group()))) {
+                    return History.EXISTED;
+                }
+                history = History.NEW;
+            } catch (ExecutionException e) {
+                log.debug("a name server did not respond", e);
+            }
+        }
+        return history;
+    }
+
+    private void storeId() throws IOException {
+        if (!idStored && !idFile.exists()) {
+            idFile.write(config.replica());
+        }
+        idStored = true;
+    }
+
+    /** Carries out a step, and returns the pause before the next observation. */
+    private Duration perform(MembershipStep step)
+            throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        int self = config.replica();
+        if (step instanceof MembershipStep.None) {
+            reason = Optional.empty();
+            return INTERVAL;
+        } else if (step instanceof MembershipStep.Wait wait) {
+            report(wait.reason(), false);
+            return INTERVAL;
+        } else if (step instanceof MembershipStep.Blocked blocked) {
+            report(blocked.reason(), true);
+            return RETRY_INTERVAL;
+        } else if (step instanceof MembershipStep.Bootstrap) {
+            report("all hosts are empty: creating the broker group", false);
+            raft.bootstrap().get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            return Duration.ZERO;
+        } else if (step instanceof MembershipStep.FinishBootstrap finish) {
+            report("finishing the creation of the broker group", false);
+            raft.finishBootstrap(new ReplicaId(finish.sourceSlot())).get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            return Duration.ZERO;
+        } else if (step instanceof MembershipStep.ChangeId change) {
+            idFile.write(change.id());
+            report("this data directory cannot be replica " + self + ": restarting as replica " + change.id(), true);
+            idChanged.complete(null);
+            return Duration.ZERO;
+        } else if (step instanceof MembershipStep.Join join) {
+            return ask(join.leaderSlot(), "add replica " + self + " as a learner", addRequest());
+        } else if (step instanceof MembershipStep.Remove remove) {
+            return ask(
+                    remove.leaderSlot(),
+                    "remove replica " + remove.id() + ", which replica " + self + " replaces",
+                    ChangeMembershipRequest.newBuilder().setRemoveId(remove.id()));
+        } else if (step instanceof MembershipStep.Promote promote) {
+            return ask(
+                    promote.leaderSlot(),
+                    "make replica " + self + " a voter",
+                    ChangeMembershipRequest.newBuilder().setPromoteId(self));
+        }
+        throw new AssertionError(step);
+    }
+
+    private ChangeMembershipRequest.Builder addRequest() {
+        ReplicaAddresses own = hosts.own();
+        return ChangeMembershipRequest.newBuilder()
+                .setAddLearner(AddLearner.newBuilder()
+                        .setReplicaId(config.replica())
+                        .setPeerAddress(own.peer().toString())
+                        .setClientAddress(own.client().toString())
+                        .setAdminAddress(own.admin().toString()));
+    }
+
+    private Duration ask(int leaderSlot, String change, ChangeMembershipRequest.Builder request)
+            throws InterruptedException, ExecutionException {
+        AdminStatus status = connections
+                .call(
+                        hosts.atSlot(leaderSlot).orElseThrow().admin(),
+                        AdminGrpc.getChangeMembershipMethod(),
+                        request.build(),
+                        CHANGE_TIMEOUT)
+                .get()
+                .getStatus();
+        if (status.getCode() != AdminCode.ADMIN_CODE_OK) {
+            report("the leader cannot " + change + " yet: " + status.getMessage(), false);
+            return RETRY_INTERVAL;
+        }
+        report("the leader agreed to " + change, false);
+        return INTERVAL;
+    }
+
+    /** Sets the text for the readiness endpoint, and logs it if it has changed. */
+    private void report(String text, boolean warning) {
+        if (reason.equals(Optional.of(text))) {
+            return;
+        }
+        reason = Optional.of(text);
+        if (warning) {
+            log.warn("{}", text);
+        } else {
+            log.info("{}", text);
+        }
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+        thread.interrupt();
+        try {
+            thread.join(CHANGE_TIMEOUT.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

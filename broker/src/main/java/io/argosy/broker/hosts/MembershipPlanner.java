@@ -1,0 +1,219 @@
+package io.argosy.broker.hosts;
+
+import io.argosy.broker.hosts.MembershipStep.Blocked;
+import io.argosy.broker.hosts.MembershipStep.Wait;
+import io.argosy.broker.hosts.ReplicaReport.GroupView;
+import io.argosy.broker.hosts.ReplicaReport.Member;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.config.HostPort;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Derives a replica's next {@link MembershipStep} from one observation of its broker group. This is a pure function.
+ *
+ * @param reports the reports of the hosts that responded, including this one, by slot
+ * @param failures why each other host did not respond, by slot
+ * @param history whether the broker group is known to have existed
+ */
+record MembershipPlanner(
+        HostList hosts,
+        SortedMap<Integer, ReplicaReport> reports,
+        SortedMap<Integer, String> failures,
+        History history,
+        Instant now) {
+
+    /** The only slot that bootstraps, so that the hosts do not compete. */
+    private static final int BOOTSTRAPPING_SLOT = 1;
+
+    /** Evidence from outside the Raft logs. Without it, the loss of all disks would look like a first start. */
+    enum History {
+        /** A name server or another host has reported the broker group since this data directory was created. */
+        EXISTED,
+        /** No name server has responded. */
+        UNKNOWN,
+        /** The name servers that responded do not know the broker group, or none is configured. */
+        NEW
+    }
+
+    MembershipPlanner {
+        reports = Collections.unmodifiableSortedMap(new TreeMap<>(reports));
+        failures = Collections.unmodifiableSortedMap(new TreeMap<>(failures));
+        if (!reports.containsKey(hosts.ownSlot()) || reports.size() + failures.size() != hosts.addresses().size()) {
+            throw new IllegalArgumentException("reports " + reports.keySet() + " and failures " + failures.keySet()
+                    + " do not cover " + hosts.addresses().size() + " hosts");
+        }
+    }
+
+    MembershipStep next() {
+        Optional<String> misconfiguration = misconfiguration();
+        if (misconfiguration.isPresent()) {
+            return new Blocked(misconfiguration.get());
+        }
+        SortedMap<Integer, GroupView> views = new TreeMap<>();
+        reports.forEach((slot, report) -> report.group().ifPresent(view -> views.put(slot, view)));
+        if (views.isEmpty()) {
+            return withoutGroup();
+        }
+        if (views.values().stream().map(GroupView::uuid).distinct().count() > 1) {
+            return new Blocked("the hosts belong to different broker groups of the same name: "
+                    + views.entrySet().stream()
+                            .map(view -> admin(view.getKey()) + " to "
+                                    + view.getValue().uuid())
+                            .collect(Collectors.joining(", "))
+                    + ". Empty the data directories of the broker group that you do not need");
+        }
+        return views.entrySet().stream()
+                .filter(view -> view.getValue().leading())
+                .max(Comparator.comparingLong(view -> view.getValue().term()))
+                .map(leader -> withLeader(leader.getKey(), leader.getValue()))
+                .orElseGet(() -> withoutLeader(views));
+    }
+
+    /** A replica that acted on a wrong host list could take the slot of a healthy replica and remove it. */
+    private Optional<String> misconfiguration() {
+        for (Map.Entry<Integer, ReplicaReport> each : reports.entrySet()) {
+            ReplicaReport report = each.getValue();
+            String broker = "the broker at " + admin(each.getKey());
+            if (!report.groupName().equals(own().groupName())) {
+                return Optional.of(broker + " belongs to broker group " + report.groupName() + ", not "
+                        + own().groupName() + ": correct 'hosts' or 'group'");
+            }
+            if (HostList.slotOf(report.id()) != each.getKey()) {
+                return Optional.of(broker + " is replica " + report.id() + ", but is at position " + each.getKey()
+                        + " of 'hosts': use the same list on all hosts, and check 'self'");
+            }
+        }
+        return Optional.empty();
+    }
+
+    private MembershipStep withoutGroup() {
+        if (!failures.isEmpty()) {
+            return new Wait("the data directory is empty; waiting for " + missingHosts());
+        }
+        if (own().id() != hosts.ownSlot()) {
+            // A bootstrap requires the first ID of every slot.
+            return new MembershipStep.ChangeId(hosts.ownSlot());
+        }
+        if (hosts.bootstrapAt().isEmpty()) {
+            return needsBootstrapCommand("bootstrap.at is not set");
+        }
+        Instant at = hosts.bootstrapAt().get();
+        if (history == History.EXISTED) {
+            return needsBootstrapCommand("broker group " + own().groupName() + " has existed before");
+        }
+        if (!hosts.isBootstrapPeriod(now)) {
+            return now.isBefore(at)
+                    ? new Wait("all hosts are empty; waiting for bootstrap.at, which is " + at)
+                    : needsBootstrapCommand("the hour after bootstrap.at (" + at + ") has passed");
+        }
+        if (history == History.UNKNOWN) {
+            return new Wait("all hosts are empty; waiting for a name server to confirm that broker group "
+                    + own().groupName() + " is new");
+        }
+        if (hosts.ownSlot() != BOOTSTRAPPING_SLOT) {
+            return new Wait("all hosts are empty; waiting for the broker at " + admin(BOOTSTRAPPING_SLOT)
+                    + " to create the broker group");
+        }
+        return new MembershipStep.Bootstrap();
+    }
+
+    private MembershipStep needsBootstrapCommand(String cause) {
+        return new Blocked("all hosts are empty, and " + cause + ". If they should have data, check that their disks"
+                + " are mounted. To create a new, empty broker group, run: argosy raft bootstrap --admin "
+                + admin(BOOTSTRAPPING_SLOT) + " --secret-file FILE");
+    }
+
+    private MembershipStep withoutLeader(SortedMap<Integer, GroupView> views) {
+        if (own().group().isPresent()) {
+            return new MembershipStep.None();
+        }
+        // This store may be needed for the first election.
+        for (Map.Entry<Integer, GroupView> view : views.entrySet()) {
+            if (view.getValue().memberWith(own().store()).isPresent()) {
+                return new MembershipStep.FinishBootstrap(view.getKey());
+            }
+        }
+        return new Wait("the data directory is empty, and the broker group has no leader that could add this replica"
+                + (failures.isEmpty() ? "" : "; waiting for " + missingHosts())
+                + ". If the disks of a majority are lost, run 'argosy raft recover'");
+    }
+
+    private MembershipStep withLeader(int leaderSlot, GroupView leader) {
+        Optional<Member> member = leader.memberWith(own().store());
+        if (member.isEmpty()) {
+            return asNonMember(leaderSlot, leader);
+        }
+        if (member.get().id() != own().id()) {
+            return HostList.slotOf(member.get().id()) == hosts.ownSlot()
+                    ? new MembershipStep.ChangeId(member.get().id())
+                    : new Blocked("the data directory belongs to replica "
+                            + member.get().id() + ", but this broker is at position " + hosts.ownSlot()
+                            + " of 'hosts': restore the order of the list, and check 'self'");
+        }
+        return own().group().isEmpty()
+                ? new MembershipStep.FinishBootstrap(leaderSlot)
+                : asMember(leaderSlot, leader, member.get());
+    }
+
+    private MembershipStep asNonMember(int leaderSlot, GroupView leader) {
+        int unusedId = Stream.concat(leader.members().stream().map(Member::id), leader.retired().stream())
+                .filter(id -> HostList.slotOf(id) == hosts.ownSlot())
+                .max(Comparator.naturalOrder())
+                .map(id -> id + HostList.ID_STEP)
+                .orElse(hosts.ownSlot());
+        if (own().id() >= unusedId) {
+            return new MembershipStep.Join(leaderSlot);
+        }
+        if (!own().isUnused()) {
+            return new Blocked("replica " + own().id() + " was removed from the broker group or replaced, and its"
+                    + " data is no longer used. Stop this broker, or empty its data directory to join as a new"
+                    + " replica");
+        }
+        return unusedId <= ReplicaId.MAX
+                ? new MembershipStep.ChangeId(unusedId)
+                : new Blocked("position " + hosts.ownSlot() + " of 'hosts' has used all its replica IDs: add a"
+                        + " replica by appending a host to the list");
+    }
+
+    /**
+     * Removes the old member before the promotion. In the other order, a group of three would have four voters of which
+     * one is lost, and could not commit anything if the new replica failed too.
+     */
+    private MembershipStep asMember(int leaderSlot, GroupView leader, Member self) {
+        if (!self.voter() && !self.caughtUp()) {
+            return new Wait("replica " + self.id() + " is a learner and is copying the log");
+        }
+        // Never remove a newer member: an old disk that returns must not evict its replacement.
+        Optional<Integer> older = leader.members().stream()
+                .map(Member::id)
+                .filter(id -> HostList.slotOf(id) == hosts.ownSlot() && id < self.id())
+                .min(Comparator.naturalOrder());
+        if (older.isPresent()) {
+            return new MembershipStep.Remove(leaderSlot, older.get());
+        }
+        return self.voter() ? new MembershipStep.None() : new MembershipStep.Promote(leaderSlot);
+    }
+
+    private ReplicaReport own() {
+        return Objects.requireNonNull(reports.get(hosts.ownSlot()));
+    }
+
+    private HostPort admin(int slot) {
+        return hosts.atSlot(slot).orElseThrow().admin();
+    }
+
+    private String missingHosts() {
+        return failures.entrySet().stream()
+                .map(failure -> admin(failure.getKey()) + " (" + failure.getValue() + ")")
+                .collect(Collectors.joining(", "));
+    }
+}

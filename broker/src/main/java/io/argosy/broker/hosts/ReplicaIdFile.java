@@ -1,0 +1,82 @@
+package io.argosy.broker.hosts;
+
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.Disk;
+import io.argosy.server.process.ExitCode;
+import io.argosy.server.process.ServerStartException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+
+/**
+ * The file that stores the replica ID of a data directory. It is written as soon as the replica learns that its broker
+ * group exists, so its presence also rules out an automatic bootstrap. Without it, the replica ID is the host's slot.
+ */
+public record ReplicaIdFile(Disk disk, Path dataDirectory) {
+
+    private static final String NAME = "replica-id";
+    private static final int BYTES_MAX = 16;
+
+    boolean exists() throws IOException {
+        return disk.exists(path());
+    }
+
+    /**
+     * Returns the replica ID under which this data directory runs in the given slot.
+     *
+     * @throws ServerStartException if the file is unreadable, or its ID belongs to another slot
+     */
+    public int read(int slot) {
+        try {
+            if (!exists()) {
+                return slot;
+            }
+            ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
+            try (Disk.DiskFile file = disk.open(path(), false)) {
+                file.readFully(bytes, 0);
+            }
+            String text = StandardCharsets.US_ASCII.decode(bytes.flip()).toString();
+            int id = new ReplicaId(Integer.parseInt(text.strip())).value();
+            if (HostList.slotOf(id) != slot) {
+                throw belongsTo(id, slot);
+            }
+            return id;
+        } catch (IllegalArgumentException e) {
+            throw new ServerStartException(
+                    ExitCode.DATA_FOLDER_REFUSED,
+                    path() + " does not contain a replica ID. Write the ID that 'argosy raft status' shows for this"
+                            + " host into the file, or empty the data directory to join as a new replica",
+                    e);
+        } catch (IOException e) {
+            throw new ServerStartException(ExitCode.START_FAILED, "cannot read " + path() + ": " + e, e);
+        }
+    }
+
+    /** Returns the error for a data directory that belongs to another replica than this process would run as. */
+    public ServerStartException belongsTo(int id, int slot) {
+        String owner = "data directory " + dataDirectory + " belongs to replica " + id;
+        return new ServerStartException(
+                ExitCode.DATA_FOLDER_REFUSED,
+                HostList.slotOf(id) == slot
+                        ? owner + ": write that number into " + path()
+                        : owner + ", but this broker is at position " + slot + " of 'hosts'. Restore the order of"
+                                + " 'hosts' and check 'self', or empty the data directory to join as a new replica");
+    }
+
+    /** Replaces the file atomically. The ID is durable on return. */
+    void write(int id) throws IOException {
+        Path aside = dataDirectory.resolve(NAME + ".tmp");
+        try (Disk.DiskFile file = disk.open(aside, true)) {
+            file.truncate(0);
+            file.write(new ByteBuffer[] {StandardCharsets.US_ASCII.encode(id + "\n")}, 1, 0);
+            file.force();
+        }
+        disk.rename(aside, path());
+        disk.syncDirectory(dataDirectory);
+    }
+
+    private Path path() {
+        return dataDirectory.resolve(NAME);
+    }
+}

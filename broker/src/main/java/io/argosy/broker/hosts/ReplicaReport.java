@@ -1,0 +1,122 @@
+package io.argosy.broker.hosts;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The part of one replica's status that membership decisions depend on.
+ *
+ * @param store the UUID of the replica's data directory
+ * @param group the replica's view of its broker group; empty while the store belongs to none
+ */
+record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> group) {
+
+    /**
+     * A broker group as one replica sees it.
+     *
+     * @param leading whether the reporting replica is the leader
+     * @param lastIndex the end of the reporting replica's log
+     * @param retired the IDs of removed replicas
+     */
+    record GroupView(
+            UUID uuid, boolean leading, long term, long lastIndex, List<Member> members, List<Integer> retired) {
+
+        GroupView {
+            members = List.copyOf(members);
+            retired = List.copyOf(retired);
+        }
+
+        Optional<Member> memberWith(UUID store) {
+            return members.stream().filter(member -> member.store.equals(store)).findFirst();
+        }
+    }
+
+    /**
+     * A voter or learner.
+     *
+     * @param caughtUp whether the member responds and has the whole log; only a leader knows this, and only of others
+     */
+    record Member(int id, UUID store, boolean voter, boolean caughtUp) {}
+
+    /** Returns the report of this process. */
+    static ReplicaReport of(String groupName, RaftStatus status) {
+        return new ReplicaReport(
+                groupName,
+                status.self().value(),
+                status.storeUuid(),
+                status.membership().map(membership -> view(status, membership)));
+    }
+
+    private static GroupView view(RaftStatus status, Membership membership) {
+        List<Member> members = membership.members().stream()
+                .map(member -> new Member(
+                        member.id().value(),
+                        member.storeUuid(),
+                        membership.voter(member.id()).isPresent(),
+                        status.peers().stream()
+                                .anyMatch(peer -> peer.id().equals(member.id())
+                                        && peer.caughtUp()
+                                        && !peer.hollow()
+                                        && !peer.silent())))
+                .toList();
+        return new GroupView(
+                membership.groupUuid(),
+                status.leading(),
+                status.term(),
+                status.lastIndex(),
+                members,
+                membership.retired().stream().map(ReplicaId::value).toList());
+    }
+
+    /** Returns the report of another host. */
+    static ReplicaReport of(DescribeReplicaResponse response) {
+        return new ReplicaReport(
+                response.getGroupName(),
+                response.getReplicaId(),
+                uuid(response.getStoreUuid()),
+                response.getGroupUuid().isEmpty() ? Optional.empty() : Optional.of(view(response)));
+    }
+
+    private static GroupView view(DescribeReplicaResponse response) {
+        List<Member> members = response.getMembersList().stream()
+                .map(member -> new Member(
+                        member.getReplicaId(),
+                        uuid(member.getStoreUuid()),
+                        member.getVoter(),
+                        response.getPeersList().stream()
+                                .anyMatch(peer -> peer.getReplicaId() == member.getReplicaId()
+                                        && peer.getCaughtUp()
+                                        && !peer.getHollow()
+                                        && !peer.getSilent())))
+                .toList();
+        return new GroupView(
+                uuid(response.getGroupUuid()),
+                response.getRole().equals(RaftRole.LEADER.name()),
+                response.getTerm(),
+                response.getLastIndex(),
+                members,
+                response.getRetiredIdsList());
+    }
+
+    private static UUID uuid(ByteString bytes) {
+        ByteBuffer buffer = bytes.asReadOnlyByteBuffer();
+        return new UUID(buffer.getLong(), buffer.getLong());
+    }
+
+    /**
+     * Returns whether this store was never a member as far as it knows, and so may still change its replica ID. Entry 1
+     * does not count as data, because a store receives it before it is added.
+     */
+    boolean isUnused() {
+        return group.map(view -> view.lastIndex <= 1 && view.memberWith(store).isEmpty())
+                .orElse(true);
+    }
+}

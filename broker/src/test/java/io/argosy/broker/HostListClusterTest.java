@@ -1,0 +1,177 @@
+package io.argosy.broker;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.raft.FreePort;
+import io.argosy.raft.RaftConfig.ElectionTiming;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.server.config.ConfigSources;
+import io.argosy.server.config.ResolvedConfig;
+import io.argosy.server.process.ExitCode;
+import io.argosy.server.process.ServerStartException;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three brokers in this JVM whose configurations differ only in {@code self} and the data directory. */
+final class HostListClusterTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private final List<Integer> ports =
+            Stream.generate(HostListClusterTest::fourFreePorts).limit(3).toList();
+    private final Instant bootstrapAt = Instant.now();
+    private final Map<Integer, BrokerSupervisor> running = new TreeMap<>();
+    private final List<Throwable> fatalErrors = new CopyOnWriteArrayList<>();
+    private final HttpClient http = HttpClient.newHttpClient();
+
+    @TempDir
+    Path folder;
+
+    @AfterEach
+    void stopAll() {
+        running.values().forEach(BrokerSupervisor::close);
+        assertThat(fatalErrors).isEmpty();
+    }
+
+    @Test
+    void hostsFormOneGroupGrowAndReplaceALostDiskWithoutACommand() throws Exception {
+        Files.writeString(folder.resolve("secret"), "0123456789abcdef0123456789abcdef");
+        start(2, "two", 2);
+        awaitReadiness(2, "waiting for 127.0.0.1:" + (ports.get(0) + 2) + " (cannot connect)");
+        start(1, "one", 2);
+        awaitVoters(1, 2);
+        Optional<UUID> group = status(1).groupUuid();
+
+        start(3, "three", 3);
+        awaitVoters(1, 2, 3);
+
+        int lost = status(1).leading() ? 2 : 1;
+        String oldDisk = lost == 1 ? "one" : "two";
+        stop(lost);
+        start(lost, "new", 3);
+        awaitVoters(3 - lost, 3, lost + 10);
+        assertThat(status(lost).groupUuid()).isEqualTo(group);
+        assertThat(folder.resolve("new/replica-id")).hasContent(Integer.toString(lost + 10));
+
+        stop(lost);
+        start(lost, oldDisk, 3);
+        awaitReadiness(lost, "replica " + lost + " was removed");
+        stop(lost);
+
+        assertRejected(3 - lost, "new", "belongs to replica " + (lost + 10) + ", but this broker is at position");
+        Files.writeString(folder.resolve("new/replica-id"), "twelve");
+        assertRejected(lost, "new", "does not contain a replica ID");
+        Files.delete(folder.resolve("new/replica-id"));
+        assertRejected(lost, "new", "belongs to replica " + (lost + 10) + ": write that number into");
+    }
+
+    private void assertRejected(int slot, String directory, String message) {
+        assertThatThrownBy(() -> start(slot, directory, 3))
+                .hasMessageContaining(message)
+                .isInstanceOfSatisfying(
+                        ServerStartException.class,
+                        e -> assertThat(e.exitCode()).isEqualTo(ExitCode.DATA_FOLDER_REFUSED));
+    }
+
+    /** Starts the broker of a slot with the first {@code hostCount} hosts as its list. */
+    private void start(int slot, String directory, int hostCount) {
+        ElectionTiming timing = ElectionTiming.relaxed(3);
+        List<String> flags = List.of(
+                ports.stream()
+                        .limit(hostCount)
+                        .map(port -> "127.0.0.1:" + port)
+                        .collect(Collectors.joining(",", "hosts=", "")),
+                "self=" + slot,
+                "bootstrap.at=" + bootstrapAt,
+                "dataFolder=" + folder.resolve(directory),
+                "secretFile=" + folder.resolve("secret"),
+                "raft.segmentSize=2MiB",
+                "raft.electionMin=" + timing.electionMin().toMillis() + "ms",
+                "raft.electionMax=" + timing.electionMax().toMillis() + "ms");
+        ResolvedConfig config = new ConfigSources(Optional.empty(), Map.of(), flags).load(BrokerConfigKeys.ALL);
+        FatalErrorHandler failure = (exitCode, cause) -> fatalErrors.add(cause);
+        running.put(
+                slot,
+                BrokerSupervisor.start(
+                        () -> Broker.start(
+                                BrokerConfigKeys.configOf(config),
+                                new ConfigReloader.ConfigSource(config, () -> config),
+                                new FileSystemDisk(),
+                                InstantSource.system(),
+                                failure),
+                        failure));
+    }
+
+    private void stop(int slot) {
+        requireNonNull(running.remove(slot)).close();
+    }
+
+    private RaftStatus status(int slot) {
+        return requireNonNull(running.get(slot)).broker().node().status();
+    }
+
+    private void awaitVoters(Integer... ids) {
+        for (int slot : running.keySet()) {
+            awaitReadiness(slot, "ready\n");
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                var membership = status(slot).membership().orElseThrow();
+                assertThat(membership.voters())
+                        .extracting(voter -> voter.id().value())
+                        .containsExactly(ids);
+                assertThat(membership.learners()).isEmpty();
+            });
+        }
+    }
+
+    /** Tolerates failed connections, because the port closes briefly when a broker takes a new replica ID. */
+    private void awaitReadiness(int slot, String text) {
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + (ports.get(slot - 1) + 3) + "/readyz"))
+                .build();
+        await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> assertThat(
+                                http.send(request, BodyHandlers.ofString()).body())
+                        .contains(text));
+    }
+
+    /** Returns the first of four consecutive free ports. */
+    private static int fourFreePorts() {
+        int first = FreePort.address().getPort();
+        int count = 1;
+        while (count < 4) {
+            int port = FreePort.address().getPort();
+            if (port == first + count) {
+                count++;
+            } else {
+                first = port;
+                count = 1;
+            }
+        }
+        return first;
+    }
+}

@@ -1,0 +1,313 @@
+package io.argosy.broker.hosts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.ReplicaAddresses;
+import io.argosy.broker.hosts.MembershipPlanner.History;
+import io.argosy.broker.hosts.MembershipStep.Blocked;
+import io.argosy.broker.hosts.MembershipStep.Bootstrap;
+import io.argosy.broker.hosts.MembershipStep.ChangeId;
+import io.argosy.broker.hosts.MembershipStep.FinishBootstrap;
+import io.argosy.broker.hosts.MembershipStep.Join;
+import io.argosy.broker.hosts.MembershipStep.None;
+import io.argosy.broker.hosts.MembershipStep.Promote;
+import io.argosy.broker.hosts.MembershipStep.Remove;
+import io.argosy.broker.hosts.MembershipStep.Wait;
+import io.argosy.broker.hosts.ReplicaReport.GroupView;
+import io.argosy.broker.hosts.ReplicaReport.Member;
+import io.argosy.server.config.HostPort;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** In these tests, a group has three hosts, and the original store of replica N is {@code store(N)}. */
+final class MembershipPlannerTest {
+
+    private static final Instant AT = Instant.parse("2027-01-15T09:00:00Z");
+    private static final UUID GROUP = new UUID(7, 7);
+    private static final UUID NEW_DISK = new UUID(9, 9);
+    private static final List<Member> FOUNDERS = List.of(voter(1), voter(2), voter(3));
+    private static final Optional<ReplicaReport> DOWN = Optional.empty();
+    private static final List<ReplicaAddresses> ADDRESSES = Stream.of("mq1", "mq2", "mq3")
+            .map(host -> new ReplicaAddresses(new HostPort(host, 1), new HostPort(host, 2), new HostPort(host, 3)))
+            .toList();
+
+    @ParameterizedTest
+    @CsvSource({"-301, Wait", "-300, Bootstrap", "0, Bootstrap", "3599, Bootstrap", "3600, Blocked"})
+    void emptyHostsBootstrapOnlyInTheHourAfterTheConfiguredTime(long seconds, String step) {
+        MembershipStep next = plan(1, allEmpty(), Optional.of(AT), History.NEW, AT.plusSeconds(seconds));
+
+        assertThat(next.getClass().getSimpleName()).isEqualTo(step);
+    }
+
+    @Test
+    void everyObstacleToTheBootstrapIsNamed() {
+        assertThat(plan(1, allEmpty(), Optional.empty(), History.NEW, AT).toString())
+                .contains("bootstrap.at is not set", "argosy raft bootstrap --admin mq1:3");
+        assertThat(plan(1, allEmpty(), Optional.of(AT), History.EXISTED, AT).toString())
+                .contains("g1 has existed before", "argosy raft bootstrap");
+        assertThat(plan(1, allEmpty(), Optional.of(AT), History.UNKNOWN, AT).toString())
+                .contains("waiting for a name server");
+        assertThat(plan(2, allEmpty()).toString()).contains("waiting for the broker at mq1:3");
+        assertThat(plan(1, List.of(empty(1), DOWN, empty(3))))
+                .isEqualTo(new Wait("the data directory is empty; waiting for mq2:3 (cannot connect)"));
+    }
+
+    @Test
+    void aFounderFinishesAnInterruptedBootstrapEvenIfAnotherHostIsDown() {
+        Optional<ReplicaReport> first = report(1, store(1), view(false, 1, FOUNDERS));
+
+        assertThat(plan(2, List.of(first, empty(2), DOWN))).isEqualTo(new FinishBootstrap(1));
+        assertThat(plan(3, List.of(DOWN, leader(2, FOUNDERS), empty(3)))).isEqualTo(new FinishBootstrap(2));
+    }
+
+    @Test
+    void aLostDiskIsReplacedInFourStepsAndTheOldVoterLeavesBeforeTheNewOneVotes() {
+        Member lagging = new Member(12, NEW_DISK, false, false);
+        Member caughtUp = new Member(12, NEW_DISK, false, true);
+        Optional<ReplicaReport> joiner = report(12, NEW_DISK, view(false, 50, FOUNDERS));
+
+        assertThat(inSlotTwo(wiped(2), FOUNDERS)).isEqualTo(new ChangeId(12));
+        assertThat(inSlotTwo(wiped(12), FOUNDERS)).isEqualTo(new Join(1));
+        assertThat(inSlotTwo(joiner, with(FOUNDERS, lagging))).isInstanceOf(Wait.class);
+        assertThat(inSlotTwo(joiner, with(FOUNDERS, caughtUp))).isEqualTo(new Remove(1, 2));
+        assertThat(inSlotTwo(joiner, List.of(voter(1), voter(3), caughtUp), 2)).isEqualTo(new Promote(1));
+        assertThat(inSlotTwo(joiner, List.of(voter(1), voter(3), new Member(12, NEW_DISK, true, false)), 2))
+                .isEqualTo(new None());
+    }
+
+    @Test
+    void aStoreThatWasAssignedToTheGroupButNeverAddedMayStillChangeItsId() {
+        Optional<ReplicaReport> assigned = report(12, NEW_DISK, view(false, 1, FOUNDERS));
+
+        assertThat(inSlotTwo(assigned, FOUNDERS)).isEqualTo(new Join(1));
+        assertThat(inSlotTwo(assigned, FOUNDERS, 12)).isEqualTo(new ChangeId(22));
+    }
+
+    @Test
+    void anAppendedHostJoinsUnderItsSlot() {
+        assertThat(plan(3, List.of(leader(1, List.of(voter(1))), DOWN, empty(3))))
+                .isEqualTo(new Join(1));
+    }
+
+    @Test
+    void twoLostDisksWaitForTheOperator() {
+        Optional<ReplicaReport> survivor = report(1, store(1), view(false, 50, FOUNDERS));
+
+        assertThat(plan(2, List.of(survivor, wiped(2), empty(3))).toString()).contains("Wait", "argosy raft recover");
+    }
+
+    @Test
+    void anOldDiskThatReturnsNeitherRejoinsNorEvictsItsReplacement() {
+        Optional<ReplicaReport> old = report(2, store(2), view(false, 50, FOUNDERS));
+
+        assertThat(inSlotTwo(old, with(FOUNDERS, voter(12)))).isEqualTo(new None());
+        assertThat(inSlotTwo(old, List.of(voter(1), voter(3), voter(12)), 2).toString())
+                .contains("Blocked", "replica 2 was removed");
+    }
+
+    @Test
+    void theLeaderWithTheHighestTermDecides() {
+        var current = new GroupView(GROUP, true, 6, 60, List.of(voter(1), voter(3), voter(12)), List.of(2));
+
+        assertThat(plan(2, List.of(leader(1, FOUNDERS), wiped(2), report(3, store(3), current))))
+                .isEqualTo(new ChangeId(22));
+    }
+
+    @Test
+    void aSlotWithoutUnusedIdsWaitsForTheOperator() {
+        assertThat(inSlotTwo(wiped(2), FOUNDERS, 1012)).isEqualTo(new ChangeId(1022));
+        assertThat(inSlotTwo(wiped(2), FOUNDERS, 1022).toString()).contains("Blocked", "has used all its replica IDs");
+    }
+
+    @Test
+    void aMemberReturnsToItsIdOnlyWithinItsSlot() {
+        Optional<ReplicaReport> own = report(2, NEW_DISK, view(false, 50, FOUNDERS));
+
+        assertThat(inSlotTwo(own, with(FOUNDERS, new Member(12, NEW_DISK, false, true))))
+                .isEqualTo(new ChangeId(12));
+        assertThat(inSlotTwo(own, with(FOUNDERS, new Member(4, NEW_DISK, false, true))))
+                .isInstanceOf(Blocked.class);
+    }
+
+    @Test
+    void hostsThatContradictTheListStopEveryStep() {
+        var otherName = Optional.of(new ReplicaReport("g2", 3, store(3), Optional.empty()));
+        var otherGroup = report(3, store(3), new GroupView(new UUID(8, 8), false, 1, 1, FOUNDERS, List.of()));
+
+        assertThat(plan(1, List.of(wiped(1), leader(1, FOUNDERS), DOWN)).toString())
+                .contains("Blocked", "the broker at mq2:3 is replica 1, but is at position 2");
+        assertThat(plan(1, List.of(empty(1), empty(2), otherName)).toString()).contains("Blocked", "broker group g2");
+        assertThat(plan(2, List.of(leader(1, FOUNDERS), wiped(2), otherGroup)).toString())
+                .contains("Blocked", "different broker groups");
+    }
+
+    /** Checks every combination of the states in {@link #states} for the three hosts, from each host's position. */
+    @Test
+    void noCombinationOfHostStatesLeadsToAnUnsafeStep() {
+        Set<Class<?>> seen = new HashSet<>();
+        for (Optional<ReplicaReport> first : states(1)) {
+            for (Optional<ReplicaReport> second : states(2)) {
+                for (Optional<ReplicaReport> third : states(3)) {
+                    List<Optional<ReplicaReport>> hosts = List.of(first, second, third);
+                    IntStream.rangeClosed(1, 3)
+                            .filter(slot -> hosts.get(slot - 1).isPresent())
+                            .forEach(slot -> checkSafety(slot, hosts, seen));
+                }
+            }
+        }
+        assertThat(seen).containsExactlyInAnyOrder(MembershipStep.class.getPermittedSubclasses());
+    }
+
+    private static void checkSafety(int slot, List<Optional<ReplicaReport>> hosts, Set<Class<?>> seen) {
+        for (History history : History.values()) {
+            for (Instant now : List.of(AT, AT.plus(Duration.ofHours(2)))) {
+                MembershipStep step = plan(slot, hosts, Optional.of(AT), history, now);
+                if (!isSafe(step, slot, hosts, history == History.NEW && now.equals(AT))) {
+                    throw new AssertionError(step + " in slot " + slot + " of " + hosts + ", " + history + ", " + now);
+                }
+                seen.add(step.getClass());
+            }
+        }
+    }
+
+    /** Returns what a host can report: nothing, one of its disks, or as leader any stage of another's replacement. */
+    private static List<Optional<ReplicaReport>> states(int slot) {
+        int next = slot + 10;
+        List<Member> others =
+                FOUNDERS.stream().filter(member -> member.id() != slot).toList();
+        List<Optional<ReplicaReport>> states = new ArrayList<>(List.of(
+                DOWN,
+                empty(slot),
+                empty(next),
+                Optional.of(new ReplicaReport("g1", slot, store(next), Optional.empty())),
+                report(slot, store(slot), view(false, 1, FOUNDERS)),
+                report(slot, store(slot), view(false, 50, FOUNDERS)),
+                report(next, store(next), view(false, 1, FOUNDERS)),
+                report(next, store(next), view(false, 50, with(others, voter(next)), slot)),
+                leader(slot, FOUNDERS)));
+        int replaced = slot % 3 + 1;
+        List<Member> rest =
+                FOUNDERS.stream().filter(member -> member.id() != replaced).toList();
+        for (boolean voter : List.of(false, true)) {
+            for (boolean caughtUp : List.of(false, true)) {
+                Member joiner = new Member(replaced + 10, store(replaced + 10), voter, caughtUp);
+                states.add(leader(slot, with(FOUNDERS, joiner)));
+                states.add(leader(slot, with(rest, joiner), replaced));
+            }
+        }
+        return states;
+    }
+
+    private static boolean isSafe(
+            MembershipStep step, int slot, List<Optional<ReplicaReport>> hosts, boolean bootstrapPermitted) {
+        ReplicaReport own = hosts.get(slot - 1).orElseThrow();
+        boolean allEmpty = hosts.stream()
+                .allMatch(host -> host.isPresent() && host.get().group().isEmpty());
+        if (step instanceof Bootstrap) {
+            return allEmpty && bootstrapPermitted && own.id() == 1;
+        } else if (step instanceof FinishBootstrap finish) {
+            return own.group().isEmpty()
+                    && viewAt(hosts, finish.sourceSlot()).memberWith(own.store()).isPresent();
+        } else if (step instanceof ChangeId change) {
+            return own.isUnused()
+                    && change.id() != own.id()
+                    && HostList.slotOf(change.id()) == slot
+                    && (change.id() != slot || allEmpty);
+        } else if (step instanceof Join join) {
+            GroupView leader = viewAt(hosts, join.leaderSlot());
+            return leader.leading()
+                    && !leader.retired().contains(own.id())
+                    && leader.members().stream()
+                            .noneMatch(m -> m.store().equals(own.store())
+                                    || (HostList.slotOf(m.id()) == slot && m.id() >= own.id()));
+        } else if (step instanceof Remove remove) {
+            GroupView leader = viewAt(hosts, remove.leaderSlot());
+            return leader.leading()
+                    && HostList.slotOf(remove.id()) == slot
+                    && remove.id() < own.id()
+                    && leader.memberWith(own.store())
+                            .filter(self -> self.voter() || self.caughtUp())
+                            .isPresent();
+        } else if (step instanceof Promote promote) {
+            GroupView leader = viewAt(hosts, promote.leaderSlot());
+            return leader.leading()
+                    && leader.members().stream()
+                            .filter(m -> HostList.slotOf(m.id()) == slot)
+                            .toList()
+                            .equals(List.of(new Member(own.id(), own.store(), false, true)));
+        }
+        return true;
+    }
+
+    private static GroupView viewAt(List<Optional<ReplicaReport>> hosts, int slot) {
+        return hosts.get(slot - 1).flatMap(ReplicaReport::group).orElseThrow();
+    }
+
+    private static MembershipStep inSlotTwo(Optional<ReplicaReport> own, List<Member> members, Integer... retired) {
+        return plan(2, List.of(leader(1, members, retired), own, DOWN));
+    }
+
+    private static MembershipStep plan(int slot, List<Optional<ReplicaReport>> hosts) {
+        return plan(slot, hosts, Optional.of(AT), History.NEW, AT);
+    }
+
+    private static MembershipStep plan(
+            int slot, List<Optional<ReplicaReport>> hosts, Optional<Instant> at, History history, Instant now) {
+        SortedMap<Integer, ReplicaReport> reports = new TreeMap<>();
+        SortedMap<Integer, String> failures = new TreeMap<>();
+        IntStream.rangeClosed(1, 3)
+                .forEach(each -> hosts.get(each - 1)
+                        .ifPresentOrElse(
+                                report -> reports.put(each, report), () -> failures.put(each, "cannot connect")));
+        return new MembershipPlanner(new HostList(ADDRESSES, slot, at), reports, failures, history, now).next();
+    }
+
+    private static List<Optional<ReplicaReport>> allEmpty() {
+        return List.of(empty(1), empty(2), empty(3));
+    }
+
+    private static Optional<ReplicaReport> empty(int id) {
+        return Optional.of(new ReplicaReport("g1", id, store(id), Optional.empty()));
+    }
+
+    private static Optional<ReplicaReport> wiped(int id) {
+        return Optional.of(new ReplicaReport("g1", id, NEW_DISK, Optional.empty()));
+    }
+
+    private static Optional<ReplicaReport> leader(int id, List<Member> members, Integer... retired) {
+        return report(id, store(id), view(true, 50, members, retired));
+    }
+
+    private static Optional<ReplicaReport> report(int id, UUID store, GroupView view) {
+        return Optional.of(new ReplicaReport("g1", id, store, Optional.of(view)));
+    }
+
+    private static GroupView view(boolean leading, long lastIndex, List<Member> members, Integer... retired) {
+        return new GroupView(GROUP, leading, 5, lastIndex, members, List.of(retired));
+    }
+
+    private static List<Member> with(List<Member> members, Member another) {
+        return Stream.concat(members.stream(), Stream.of(another)).toList();
+    }
+
+    private static Member voter(int id) {
+        return new Member(id, store(id), true, true);
+    }
+
+    private static UUID store(int id) {
+        return new UUID(0, id);
+    }
+}
