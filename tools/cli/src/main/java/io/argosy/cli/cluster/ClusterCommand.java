@@ -14,11 +14,12 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy cluster}: shows cluster health, and manages access control and the cluster secret. */
+/** {@code argosy cluster}: sets up a cluster, shows its health, and manages access control and the cluster secret. */
 @Command(
         name = "cluster",
-        description = "Shows cluster health, and manages access control and the cluster secret.",
+        description = "Sets up a cluster, shows its health, and manages access control and the cluster secret.",
         subcommands = {
+            InitClusterCommand.class,
             ClusterCommand.Status.class,
             AccessControlCommands.SetAccessMode.class,
             AccessControlCommands.SetHomeBrokerGroup.class,

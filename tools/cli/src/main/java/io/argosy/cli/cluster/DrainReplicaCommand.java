@@ -7,16 +7,22 @@ import io.argosy.admin.change.MembershipOperations;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.health.NoLeaderDiagnosis;
 import io.argosy.admin.health.ObservedReplica;
+import io.argosy.cli.connection.BrokerGroupOption;
+import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.DrainRequest;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.PeerProgress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -32,10 +38,27 @@ import picocli.CommandLine.Option;
                     + " or one hour has passed. Exits with code 4 if stopping the replica would make the broker"
                     + " group unavailable."
         },
-        footer = "argosy raft drain --replica 2")
-final class DrainReplicaCommand extends SingleReplicaCommand {
+        footer = {"argosy raft drain --replica 2", "argosy raft drain --config /etc/argosy/broker-g1.yaml --wait 60s"})
+final class DrainReplicaCommand extends ClusterClientCommand implements Runnable {
 
     private static final Duration PAUSE = Duration.ofMillis(200);
+
+    @Mixin
+    private final BrokerGroupOption brokerGroup = new BrokerGroupOption();
+
+    @Option(
+            names = "--replica",
+            paramLabel = "N",
+            converter = ReplicaIdConverter.class,
+            description = "ID of the replica. Either this option or --config is required")
+    private int id;
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "Configuration file of the broker on this machine. The command takes the replica, the"
+                    + " addresses and the credentials from it, and ignores the connection options")
+    private @Nullable Path config;
 
     @Option(
             names = "--wait",
@@ -48,7 +71,30 @@ final class DrainReplicaCommand extends SingleReplicaCommand {
     private boolean undo;
 
     @Override
-    protected void run(AdminClient admin, Group group) {
+    public void run() {
+        CommandFailure.usageIf((id == 0) == (config == null), "pass either --replica or --config");
+        if (config == null) {
+            try (AdminClient admin = common.admin()) {
+                run(admin, AdminClient.requireSingle(brokerGroup.each(common::note).groups(admin)));
+            }
+        } else {
+            run(LocalReplica.read(config, RootCommandOptions.environmentOf(common.command()).environment()));
+        }
+    }
+
+    private void run(LocalReplica replica) {
+        try (AdminClient admin = replica.connect(common.timeout())) {
+            DescribeReplicaResponse status = replica.describe(admin);
+            id = status.getReplicaId();
+            if (ObservedReplica.member(status, id).filter(MemberInfo::getVoter).isPresent()) {
+                run(admin, replica.group(status));
+            } else {
+                tell("replica " + id + " is not a voter" + (undo ? "" : ": you can stop it now"));
+            }
+        }
+    }
+
+    private void run(AdminClient admin, Group group) {
         if (undo) {
             drain(admin, group, false);
             tell("replica " + id + " can become leader again");
@@ -70,9 +116,10 @@ final class DrainReplicaCommand extends SingleReplicaCommand {
     }
 
     private void drain(AdminClient admin, Group group, boolean drained) {
-        ask(
+        SingleReplicaCommand.ask(
                 admin,
                 group,
+                id,
                 stub -> stub.drain(DrainRequest.newBuilder().setUndo(!drained).build()));
     }
 
@@ -83,7 +130,7 @@ final class DrainReplicaCommand extends SingleReplicaCommand {
 
     /** Waits until the other replicas can form a healthy majority, and returns the leader's status. */
     private DescribeReplicaResponse awaitOthers(AdminClient admin, Group group) {
-        ask(admin, group, AdminClient::describeReplica);
+        SingleReplicaCommand.ask(admin, group, id, AdminClient::describeReplica);
         long begunNanos = System.nanoTime();
         String said = "";
         while (true) {

@@ -24,6 +24,10 @@ abstract class SingleReplicaCommand extends SingleBrokerGroupCommand {
     int id;
 
     final Replica replica(Group group) {
+        return replica(group, id);
+    }
+
+    private static Replica replica(Group group, int id) {
         return group.replicas().stream()
                 .filter(replica -> replica.replicaId() == id)
                 .findFirst()
@@ -33,8 +37,12 @@ abstract class SingleReplicaCommand extends SingleBrokerGroupCommand {
 
     /** Sends the request directly to the selected replica instead of to the leader. */
     final <T extends Message> T ask(AdminClient admin, Group group, Function<AdminBlockingStub, T> call) {
+        return ask(admin, group, id, call);
+    }
+
+    static <T extends Message> T ask(AdminClient admin, Group group, int id, Function<AdminBlockingStub, T> call) {
         AdminClient.ReplicaResult<T> said =
-                admin.askEach(List.of(replica(group)), call).get(0);
+                admin.askEach(List.of(replica(group, id)), call).get(0);
         return said.answer().orElseThrow(() -> said.failure().orElseThrow());
     }
 

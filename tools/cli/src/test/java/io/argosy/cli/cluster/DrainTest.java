@@ -14,6 +14,8 @@ import io.argosy.embedded.DevCluster;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.PeerProgress;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,6 +24,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -108,6 +112,7 @@ final class DrainTest {
             await().atMost(PATIENCE)
                     .untilAsserted(
                             () -> assertThat(done(cluster, "raft status")).doesNotContain("drained"));
+            drainByConfigurationFile(cluster, folder);
             assertThat(done(cluster, "raft log-level info --of leases --replica 3"))
                     .contains("logs leases at level info for 10m");
             assertThat(refused(cluster, "raft log-level info --of lease --replica 3 --timeout 60s"))
@@ -116,6 +121,24 @@ final class DrainTest {
                     .contains("has no configuration file to reload");
             assertThat(refused(cluster, "raft drain --replica 9 --timeout 60s")).contains("has no replica 9");
         }
+    }
+
+    /** The command needs nothing but the file: it has neither endpoints nor the secret as options. */
+    private static void drainByConfigurationFile(DevCluster cluster, Path folder) throws IOException {
+        String hosts = IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> cluster.replicas().broker(id).clientAddress().toString())
+                .collect(Collectors.joining(","));
+        String file = Files.writeString(
+                        folder.resolve("hosts.yaml"), "hosts: " + hosts + "\nself: 3\nsecretFile: " + cluster.secretFile())
+                .toString();
+
+        Run drained = Run.of("raft", "drain", "--config", file, "--wait", "2m", "--timeout", "60s");
+
+        assertThat(drained.out()).as(drained.err()).startsWith("replica 3 ").contains("you can stop it now");
+        assertThat(done(cluster, "raft status")).containsPattern("3 +VOTER .*drained");
+        assertThat(Run.of("raft", "drain", "--config", file, "--undo", "--timeout", "60s").code()).isZero();
+        assertThat(Run.of("raft", "drain", "--config", file, "--replica", "3").err()).contains("either --replica or --config");
+        assertThat(Run.of("raft", "drain", "--config", file + "x").code()).isEqualTo(2);
     }
 
     private static void drainTheLeader(DevCluster cluster) {

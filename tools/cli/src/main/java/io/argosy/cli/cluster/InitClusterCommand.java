@@ -1,0 +1,215 @@
+package io.argosy.cli.cluster;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileErrorText;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.broker.BrokerConfigFile;
+import io.argosy.broker.hosts.HostEntry;
+import io.argosy.broker.hosts.HostList;
+import io.argosy.cli.output.OfflineCommand;
+import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.auth.ClusterSecret;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code argosy cluster init}: writes the files that all machines of a new cluster or broker group share. */
+@Command(
+        name = "init",
+        description = {
+            "Writes the configuration files and the cluster secret for a new cluster. All machines use the same files.",
+            "If you start the servers within one hour, they create the broker group automatically. The command"
+                    + " contacts no server and overwrites no file."
+        },
+        footer = {
+            "argosy cluster init --hosts mq1,mq2,mq3 --out conf",
+            "argosy cluster init --hosts mq4,mq5,mq6 --group g2 --name-servers mq1,mq2,mq3 --out conf"
+        })
+final class InitClusterCommand extends OfflineCommand implements Runnable {
+
+    private static final String SECRET_FILE = "cluster.secret";
+    private static final String NAMESRV_FILE = "namesrv.yaml";
+    private static final int REGISTRATION_PORT = 8082;
+
+    /** Matches text that needs no quotes in YAML, also inside a list. */
+    private static final Pattern PLAIN_YAML = Pattern.compile("(?i)(?!null$)[a-z0-9/][a-z0-9/_.-]*(:[0-9]+)?");
+
+    @Option(
+            names = "--hosts",
+            required = true,
+            paramLabel = "HOST[,...]",
+            description = "Host names or IP addresses of the machines, normally three. Servers and clients must be"
+                    + " able to reach them. HOST:PORT sets a broker's client port, which its other three ports follow")
+    private String hosts = "";
+
+    @Option(names = "--out", required = true, paramLabel = "DIR", description = "Directory to write the files to")
+    private Path out = Path.of("");
+
+    @Option(
+            names = "--group",
+            paramLabel = "NAME",
+            defaultValue = "g1",
+            description = "Name of the broker group (default: ${DEFAULT-VALUE})")
+    private String group = "";
+
+    @Option(
+            names = "--name-servers",
+            paramLabel = "HOST[,...]",
+            description = "Name servers of an existing cluster. The command then writes only the file of an"
+                    + " additional broker group")
+    private @Nullable String existingNameServers;
+
+    @Option(
+            names = "--config-dir",
+            paramLabel = "DIR",
+            defaultValue = "/etc/argosy",
+            description = "Absolute path at which the machines will have the files (default: ${DEFAULT-VALUE})")
+    private Path configDirectory = Path.of("");
+
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            defaultValue = "/var/lib/argosy",
+            description = "Absolute path under which the brokers store their data (default: ${DEFAULT-VALUE})")
+    private Path dataDirectory = Path.of("");
+
+    @Override
+    public void run() {
+        List<HostEntry> brokers = parse("--hosts", hosts);
+        validate();
+        boolean newCluster = existingNameServers == null;
+        List<HostPort> nameServers = existingNameServers == null
+                ? brokers.stream()
+                        .map(entry -> new HostPort(entry.host(), REGISTRATION_PORT))
+                        .distinct()
+                        .toList()
+                : parse("--name-servers", existingNameServers).stream()
+                        .map(entry -> entry.address(0, REGISTRATION_PORT))
+                        .toList();
+        Path brokerFile = out.resolve("broker-" + group + ".yaml");
+        List<Path> files = newCluster
+                ? List.of(brokerFile, out.resolve(NAMESRV_FILE), out.resolve(SECRET_FILE))
+                : List.of(brokerFile);
+        files.forEach(file -> CommandFailure.usageIf(
+                Files.exists(file, LinkOption.NOFOLLOW_LINKS),
+                file + " already exists and may belong to a running cluster: choose another --out directory"));
+        Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        try {
+            Files.createDirectories(out);
+            Files.writeString(brokerFile, brokerYaml(brokers, nameServers, now), StandardOpenOption.CREATE_NEW);
+            if (newCluster) {
+                Files.writeString(out.resolve(NAMESRV_FILE), namesrvYaml(), StandardOpenOption.CREATE_NEW);
+                ClusterSecret.writeNew(out.resolve(SECRET_FILE), new SecureRandom());
+            }
+        } catch (IOException e) {
+            throw CommandFailure.failed("cannot write to " + out + ": " + FileErrorText.of(e));
+        }
+        if (brokers.size() < 3) {
+            common.note("argosy: a broker group needs at least three hosts to tolerate the failure of one");
+        }
+        print(files, newCluster, now.plus(HostList.BOOTSTRAP_PERIOD));
+    }
+
+    private static List<HostEntry> parse(String option, String text) {
+        try {
+            List<HostEntry> entries = HostEntry.LIST.read(text);
+            CommandFailure.usageIf(entries.isEmpty(), option + " names no host");
+            return entries;
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage("invalid " + option + ": " + e.getMessage());
+        }
+    }
+
+    /** Applies the broker's own checks to the options, before any file is written. */
+    private void validate() {
+        CommandFailure.usageIf(
+                !configDirectory.isAbsolute() || !dataDirectory.isAbsolute(),
+                "--config-dir and --data-dir must be absolute paths");
+        try {
+            var unused = BrokerConfigFile.read(
+                    Optional.empty(),
+                    Map.of(
+                            "ARGOSY_GROUP", group,
+                            "ARGOSY_HOSTS", hosts,
+                            "ARGOSY_SELF", "1",
+                            "ARGOSY_SECRET_FILE", SECRET_FILE));
+        } catch (ConfigException e) {
+            throw CommandFailure.usage(e.problems().stream()
+                    .map(problem -> problem.replaceFirst("^ARGOSY_[A-Z]+: ", "invalid --"))
+                    .collect(Collectors.joining("; ")));
+        }
+    }
+
+    private String brokerYaml(List<HostEntry> brokers, List<HostPort> nameServers, Instant now) {
+        return String.join(
+                "\n",
+                "# Use this file on every host. 'argosy broker --help' lists all keys.",
+                "group: " + yaml(group),
+                "# To add replicas, append hosts. Never reorder the list.",
+                "hosts: " + yaml(brokers),
+                "# Empty hosts create the broker group only in the hour after this time. Do not update it.",
+                "bootstrap.at: " + now,
+                "namesrv: " + yaml(nameServers),
+                "dataFolder: " + yaml(dataDirectory.resolve("broker-" + group).toString()),
+                "secretFile: " + yaml(configDirectory.resolve(SECRET_FILE).toString()),
+                "# Clients on other machines need a user: argosy user create NAME",
+                "client.openTo: this-machine",
+                "client.host: 0.0.0.0",
+                "peer.host: 0.0.0.0",
+                "admin.host: 0.0.0.0",
+                "ops.host: 0.0.0.0",
+                "");
+    }
+
+    private String namesrvYaml() {
+        return String.join(
+                "\n",
+                "# Use this file on every host. 'argosy namesrv --help' lists all keys.",
+                "secretFile: " + yaml(configDirectory.resolve(SECRET_FILE).toString()),
+                "client.host: 0.0.0.0",
+                "registration.host: 0.0.0.0",
+                "ops.host: 0.0.0.0",
+                "");
+    }
+
+    private static String yaml(List<?> values) {
+        return values.stream().map(value -> yaml(value.toString())).collect(Collectors.joining(", ", "[", "]"));
+    }
+
+    /** Returns a YAML scalar. A JSON string is a valid one. */
+    private static String yaml(String text) {
+        return PLAIN_YAML.matcher(text).matches() ? text : TextNode.valueOf(text).toString();
+    }
+
+    private void print(List<Path> files, boolean newCluster, Instant deadline) {
+        ObjectNode body = JsonDocuments.object().put("brokerGroup", group).put("startBefore", deadline.toString());
+        ArrayNode names = body.putArray("files");
+        files.forEach(file -> names.add(file.toAbsolutePath().toString()));
+        common.showText(
+                "ClusterFiles",
+                body,
+                String.join(
+                        System.lineSeparator(),
+                        "wrote " + files.stream().map(Path::toString).collect(Collectors.joining(", ")),
+                        "copy " + (newCluster ? "them" : "it and the cluster's " + SECRET_FILE) + " to "
+                                + configDirectory + " on each host, and start the servers before " + deadline + ":",
+                        "  systemctl enable --now " + (newCluster ? "argosy-namesrv " : "") + "argosy-broker@" + group));
+    }
+}

@@ -1,0 +1,87 @@
+package io.argosy.cli.cluster;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.CommandFailure;
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.BrokerConfigFile;
+import io.argosy.broker.ReplicaAddresses;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.ClusterDescription.Replica;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.MemberInfo;
+import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.tls.PeerFiles;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The replica that a broker configuration describes. A command reaches it and its broker group through the admin ports
+ * and with the broker's own credentials, so it needs no name server and no connection options.
+ */
+record LocalReplica(BrokerConfig config) {
+
+    static LocalReplica read(Path file, Map<String, String> environment) {
+        try {
+            return new LocalReplica(BrokerConfigFile.read(Optional.of(file), environment));
+        } catch (ConfigException e) {
+            throw CommandFailure.usage("the broker configuration is invalid: " + String.join("; ", e.problems()));
+        }
+    }
+
+    AdminClient connect(Duration timeout) {
+        Optional<PeerFiles> files = config.tls().peerFiles();
+        var tls = new ClusterConnectionConfig.Tls(
+                files.isPresent(), false, files.map(PeerFiles::authority), files.map(PeerFiles::own), Optional.empty());
+        return new ClusterConnectionConfig(
+                        own().client().toString(),
+                        Optional.empty(),
+                        "",
+                        timeout,
+                        Optional.of(config.secretFile()),
+                        Optional::empty,
+                        tls,
+                        ClusterConnectionConfig.RetryListener.NONE)
+                .admin();
+    }
+
+    /** Returns the status of the running replica, which includes its current replica ID. */
+    DescribeReplicaResponse describe(AdminClient admin) {
+        return admin.describeAt(own().admin().toString());
+    }
+
+    /** Returns the broker group with the members that the replica reported. */
+    Group group(DescribeReplicaResponse status) {
+        List<Replica> replicas = status.getMembersList().stream()
+                .map(member -> new Replica(member.getReplicaId(), "", adminAddress(member), true))
+                .toList();
+        return new Group(
+                status.getGroupName(),
+                HexFormat.of().formatHex(status.getGroupUuid().toByteArray()),
+                status.getTerm(),
+                Optional.of(status.getLeaderId()).filter(id -> id != 0),
+                replicas);
+    }
+
+    /** For a member that was added at an address which the file does not list, assumes the usual port layout. */
+    private String adminAddress(MemberInfo member) {
+        Optional<HostPort> added =
+                Optional.of(member.getPeerAddress()).filter(text -> !text.isEmpty()).map(HostPort::parse);
+        return config.addressesOf(member.getReplicaId())
+                .filter(listed -> config.replicas().containsKey(member.getReplicaId())
+                        || added.equals(Optional.of(listed.peer())))
+                .map(ReplicaAddresses::admin)
+                .or(() -> added.map(peer -> peer.withPort(peer.port() + 1)))
+                .map(HostPort::toString)
+                .orElse("");
+    }
+
+    private ReplicaAddresses own() {
+        return config.addressesOf(config.replica()).orElseThrow();
+    }
+}

@@ -1,0 +1,115 @@
+package io.argosy.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.BrokerConfigFile;
+import io.argosy.broker.hosts.HostList;
+import io.argosy.cli.Run;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.auth.ClusterSecret;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code argosy cluster init}. */
+final class InitClusterTest {
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void theFilesConfigureEveryHostAndCloseTheClientPortToAnonymousRemoteClients() throws IOException {
+        Instant before = Instant.now().minusSeconds(1);
+
+        Run run = init("--hosts", "mq1,mq2,mq3");
+
+        assertThat(run.code()).as(run.err()).isZero();
+        assertThat(run.out()).contains("systemctl enable --now argosy-namesrv argosy-broker@g1");
+        BrokerConfig config = read("g1", "mq3");
+        assertThat(config.replica()).isEqualTo(3);
+        assertThat(config.nameServers()).map(HostPort::toString).containsExactly("mq1:8082", "mq2:8082", "mq3:8082");
+        assertThat(config.hosts().flatMap(HostList::bootstrapAt).orElseThrow()).isBetween(before, Instant.now());
+        assertThat(config.listen().peer()).hasToString("0.0.0.0:10912");
+        assertThat(config.openToEverybody()).isFalse();
+        assertThat(config.secretFile()).hasToString("/etc/argosy/cluster.secret");
+        assertThat(ClusterSecret.load(out().resolve("cluster.secret"))).isNotNull();
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(out().resolve("cluster.secret"))))
+                .isEqualTo("rw-------");
+    }
+
+    @Test
+    void anAdditionalGroupGetsOnlyItsOwnFile() {
+        Run run = init("--hosts", "mq4:2000,mq5:2000", "--group", "g2", "--name-servers", "mq1, mq2:9000");
+
+        assertThat(run.err()).contains("at least three hosts");
+        assertThat(out().toFile().list()).containsExactly("broker-g2.yaml");
+        assertThat(read("g2", "mq5").nameServers()).map(HostPort::toString).containsExactly("mq1:8082", "mq2:9000");
+    }
+
+    @Test
+    void valuesThatMeanSomethingInYamlStayText() {
+        String data = "/srv/my data: #1 \"x\"";
+
+        init("--hosts", "fd00::1,[fd00::2]:2000,null", "--group", "null", "--data-dir", data);
+
+        BrokerConfig config = read("null", "2");
+        assertThat(config.group()).isEqualTo("null");
+        assertThat(config.dataFolder()).hasToString(data + "/broker-null");
+        assertThat(config.replicas().values())
+                .map(addresses -> addresses.client().toString())
+                .containsExactly("[fd00::1]:10911", "[fd00::2]:2000", "null:10911");
+    }
+
+    @Test
+    void noFileIsWrittenIfOneOfThemExists() throws IOException {
+        Files.writeString(Files.createDirectory(out()).resolve("cluster.secret"), "in use");
+
+        Run run = init("--hosts", "mq1,mq2,mq3");
+
+        assertThat(run.code()).isEqualTo(2);
+        assertThat(run.err()).contains("cluster.secret already exists");
+        assertThat(out().toFile().list()).containsExactly("cluster.secret");
+        assertThat(out().resolve("cluster.secret")).hasContent("in use");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --hosts=                      | --hosts names no host
+            --hosts=a,a                   | invalid --hosts: 'a' occurs twice
+            --hosts=a:1,a:2               | invalid --hosts: two hosts would use a:2
+            --hosts=a --group=../x        | invalid --group: '../x' is not allowed
+            --hosts=a --data-dir=data     | must be absolute paths
+            --hosts=a --name-servers=a:b  | invalid --name-servers
+            """)
+    void invalidOptionsAreUsageErrors(String options, String message) {
+        Run run = init(options.split(" ", -1));
+
+        assertThat(run.code()).isEqualTo(2);
+        assertThat(run.err()).contains(message);
+        assertThat(out()).doesNotExist();
+    }
+
+    private Run init(String... options) {
+        return Run.of(Stream.concat(Stream.of("cluster", "init", "--out", out().toString()), Stream.of(options))
+                .toArray(String[]::new));
+    }
+
+    private BrokerConfig read(String group, String self) {
+        return BrokerConfigFile.read(
+                Optional.of(out().resolve("broker-" + group + ".yaml")), Map.of("ARGOSY_SELF", self));
+    }
+
+    private Path out() {
+        return folder.resolve("conf");
+    }
+}
