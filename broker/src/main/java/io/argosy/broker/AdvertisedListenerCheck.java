@@ -52,8 +52,8 @@ record AdvertisedListenerCheck(BrokerConfig config) {
         String key = config.hosts().isPresent()
                 ? "this machine's entry in hosts"
                 : "replicas." + config.replica() + "." + port;
-        String name = "set " + key + " to an address of this machine that " + who
-                + " reach" + (port.equals("client") ? ", or advertisedClientAddress" : "");
+        String name = "set " + key + " to an address of this machine that " + who + " reach"
+                + (port.equals("client") ? ", or advertisedClientAddress" : "");
         String open = "set " + port + ".host: 0.0.0.0";
         return SystemCheckResult.fine(port + " address", told + ", listens on " + listen, "one that " + who + " reach")
                 .problemIf(

@@ -123,7 +123,11 @@ public final class Broker implements AutoCloseable {
                 .map(hosts -> lifecycle.add(
                         "membership agent",
                         new MembershipAgent(
-                                config, raft, new ReplicaIdFile(disk, config.dataFolder()), ground.prover, ground.clock)));
+                                config,
+                                raft,
+                                new ReplicaIdFile(disk, config.dataFolder()),
+                                ground.prover,
+                                ground.clock)));
         membership.ifPresent(MembershipAgent::start);
         registerReadiness(replica, ports, registration.registrar, membership, lifecycle);
 
@@ -220,7 +224,8 @@ public final class Broker implements AutoCloseable {
                 ports.catchingUp);
         readiness.check("cluster", ports::gone);
         readiness.check(
-                "replica", () -> membership.map(agent -> agent.problem(ready::problem)).orElseGet(ready::problem));
+                "replica",
+                () -> membership.map(agent -> agent.problem(ready::problem)).orElseGet(ready::problem));
         readiness.check("peers", replica.transport::copyRejection);
         readiness.check("name servers", registrar::rejectionAtStart);
         readiness.note("name servers", registrar::rejection);

@@ -168,7 +168,12 @@ public record BrokerConfig(
     }
 
     private BrokerConfig with(
-            String newGroup, int newReplica, Listen newListen, ServerTlsConfig newTls, Raft newRaft, BackupConfig newBackup) {
+            String newGroup,
+            int newReplica,
+            Listen newListen,
+            ServerTlsConfig newTls,
+            Raft newRaft,
+            BackupConfig newBackup) {
         return new BrokerConfig(
                 newGroup,
                 newReplica,

@@ -428,7 +428,8 @@ final class BrokerConfigKeys {
         config.get(ADVERTISED_CLIENT_ADDRESS)
                 .map(HostPort::parse)
                 .ifPresent(client -> replicas.computeIfPresent(
-                        config.get(REPLICA).orElseThrow(), (id, self) -> new ReplicaAddresses(client, self.peer(), self.admin())));
+                        config.get(REPLICA).orElseThrow(),
+                        (id, self) -> new ReplicaAddresses(client, self.peer(), self.admin())));
         return replicas;
     }
 

@@ -82,10 +82,12 @@ final class BrokerDataDirectory {
     private static void requireOwnStore(BrokerConfig config, HostList hosts, DiskReplicaStore store, Disk disk) {
         Optional<RaftMember> other = store.membership().stream()
                 .flatMap(group -> group.members().stream())
-                .filter(member -> member.isStore(store.storeUuid()) && member.id().value() != config.replica())
+                .filter(member ->
+                        member.isStore(store.storeUuid()) && member.id().value() != config.replica())
                 .findFirst();
         if (other.isPresent()) {
-            throw new ReplicaIdFile(disk, config.dataFolder()).belongsTo(other.get().id().value(), hosts.ownSlot());
+            throw new ReplicaIdFile(disk, config.dataFolder())
+                    .belongsTo(other.get().id().value(), hosts.ownSlot());
         }
     }
 

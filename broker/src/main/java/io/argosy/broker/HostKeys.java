@@ -87,7 +87,8 @@ final class HostKeys {
         if (!config.get(HOSTS).isEmpty()) {
             Stream.of(REPLICA, REPLICAS, PEER_ADDRESS_OVERRIDES)
                     .filter(key -> isSet(config, key))
-                    .forEach(key -> conflicts.add(config.conflict(key.name() + " cannot be used with hosts", key, HOSTS)));
+                    .forEach(key ->
+                            conflicts.add(config.conflict(key.name() + " cannot be used with hosts", key, HOSTS)));
             return conflicts;
         }
         Stream.of(REPLICA, REPLICAS)
@@ -98,7 +99,9 @@ final class HostKeys {
         Stream.of(SELF, BOOTSTRAP_AT)
                 .filter(key -> isSet(config, key))
                 .forEach(key -> conflicts.add(config.conflict(key.name() + " requires hosts", key)));
-        if (config.get(ADVERTISED_CLIENT_ADDRESS).filter(text -> text.contains(SLOT)).isPresent()) {
+        if (config.get(ADVERTISED_CLIENT_ADDRESS)
+                .filter(text -> text.contains(SLOT))
+                .isPresent()) {
             conflicts.add(config.conflict(SLOT + " requires hosts", ADVERTISED_CLIENT_ADDRESS));
         }
         return conflicts;
@@ -158,7 +161,8 @@ final class HostKeys {
 
     /** Returns the listen addresses. The port of this process's {@code host:port} entry replaces the default ports. */
     static BrokerConfig.Listen listen(ResolvedConfig config, Optional<HostList> hosts) {
-        OptionalInt own = hosts.map(list -> config.get(HOSTS).get(list.ownSlot() - 1).clientPort())
+        OptionalInt own = hosts.map(
+                        list -> config.get(HOSTS).get(list.ownSlot() - 1).clientPort())
                 .orElse(OptionalInt.empty());
         return new BrokerConfig.Listen(
                 new HostPort(config.get(ServerConfigKeys.CLIENT_HOST), port(config, CLIENT_PORT, own, 0)),

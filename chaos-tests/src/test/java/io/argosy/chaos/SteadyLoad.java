@@ -29,8 +29,12 @@ final class SteadyLoad implements AutoCloseable {
     private int sent;
 
     SteadyLoad(TestCluster cluster, String topic) {
+        this(cluster.endpoints(), topic);
+    }
+
+    SteadyLoad(String endpoints, String topic) {
         this.topic = topic;
-        this.client = ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+        this.client = ArgosyClient.builder().endpoints(endpoints).build();
         this.producer = client.producer().build();
         var unused = pace.scheduleAtFixedRate(this::send, 0, 10, TimeUnit.MILLISECONDS);
         await().atMost(PATIENCE).until(() -> !acknowledged.isEmpty());

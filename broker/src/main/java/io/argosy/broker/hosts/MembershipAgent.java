@@ -173,7 +173,8 @@ public final class MembershipAgent implements AutoCloseable {
         SortedMap<Integer, String> failures = new TreeMap<>();
         for (var request : requests.entrySet()) {
             try {
-                reports.put(request.getKey(), ReplicaReport.of(request.getValue().get()));
+                reports.put(
+                        request.getKey(), ReplicaReport.of(request.getValue().get()));
             } catch (ExecutionException e) {
                 failures.put(request.getKey(), HostConnections.describe(e));
             }
@@ -197,7 +198,8 @@ public final class MembershipAgent implements AutoCloseable {
             return History.EXISTED;
         }
         boolean reported = reports.values().stream()
-                .anyMatch(report -> report.group().isPresent() && report.groupName().equals(config.group()));
+                .anyMatch(report ->
+                        report.group().isPresent() && report.groupName().equals(config.group()));
         History history = reported ? History.EXISTED : askNameServers(clock.instant());
         if (history == History.EXISTED) {
             storeId();

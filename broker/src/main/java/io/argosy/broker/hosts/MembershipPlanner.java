@@ -47,7 +47,8 @@ record MembershipPlanner(
     MembershipPlanner {
         reports = Collections.unmodifiableSortedMap(new TreeMap<>(reports));
         failures = Collections.unmodifiableSortedMap(new TreeMap<>(failures));
-        if (!reports.containsKey(hosts.ownSlot()) || reports.size() + failures.size() != hosts.addresses().size()) {
+        if (!reports.containsKey(hosts.ownSlot())
+                || reports.size() + failures.size() != hosts.addresses().size()) {
             throw new IllegalArgumentException("reports " + reports.keySet() + " and failures " + failures.keySet()
                     + " do not cover " + hosts.addresses().size() + " hosts");
         }

@@ -220,7 +220,9 @@ final class MembershipPlannerTest {
             return allEmpty && bootstrapPermitted && own.id() == 1;
         } else if (step instanceof FinishBootstrap finish) {
             return own.group().isEmpty()
-                    && viewAt(hosts, finish.sourceSlot()).memberWith(own.store()).isPresent();
+                    && viewAt(hosts, finish.sourceSlot())
+                            .memberWith(own.store())
+                            .isPresent();
         } else if (step instanceof ChangeId change) {
             return own.isUnused()
                     && change.id() != own.id()

@@ -61,7 +61,8 @@ public interface PeerTransport extends AutoCloseable {
      * @param membership empty while the store belongs to no group
      * @param initialMembership the membership with which the group was created; empty if the replica does not report it
      */
-    record StoreDescription(RaftMember member, Optional<Membership> membership, Optional<Membership> initialMembership) {
+    record StoreDescription(
+            RaftMember member, Optional<Membership> membership, Optional<Membership> initialMembership) {
 
         public StoreDescription(RaftMember member, Optional<Membership> membership) {
             this(member, membership, Optional.empty());

@@ -265,7 +265,8 @@ class RaftServerTest {
                     .hasCauseInstanceOf(RaftNode.BootstrapException.class)
                     .hasMessageContaining("replica 1 at")
                     .hasMessageContaining("is not empty");
-            assertThatThrownBy(() -> replicas.node(2).finishBootstrap(Replicas.id(1)).join())
+            assertThatThrownBy(() ->
+                            replicas.node(2).finishBootstrap(Replicas.id(1)).join())
                     .hasCauseInstanceOf(RaftNode.BootstrapException.class)
                     .hasMessageContaining("does not report a group that was created with replica 2");
             assertThat(replicas.node(2).status().nonMember()).isTrue();
@@ -300,7 +301,10 @@ class RaftServerTest {
             network.adoptions(Replicas.id(3), false);
             assertThatThrownBy(() -> replicas.node(1).bootstrap().join()).hasMessageContaining("did not adopt");
             replicas.commit("before");
-            replicas.node(replicas.leader()).operations().setPriority(Replicas.id(3), 1).join();
+            replicas.node(replicas.leader())
+                    .operations()
+                    .setPriority(Replicas.id(3), 1)
+                    .join();
             replicas.stop(2);
 
             replicas.node(3).finishBootstrap(Replicas.id(1)).join();

@@ -75,10 +75,13 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
         CommandFailure.usageIf((id == 0) == (config == null), "pass either --replica or --config");
         if (config == null) {
             try (AdminClient admin = common.admin()) {
-                run(admin, AdminClient.requireSingle(brokerGroup.each(common::note).groups(admin)));
+                run(
+                        admin,
+                        AdminClient.requireSingle(brokerGroup.each(common::note).groups(admin)));
             }
         } else {
-            run(LocalReplica.read(config, RootCommandOptions.environmentOf(common.command()).environment()));
+            run(LocalReplica.read(
+                    config, RootCommandOptions.environmentOf(common.command()).environment()));
         }
     }
 

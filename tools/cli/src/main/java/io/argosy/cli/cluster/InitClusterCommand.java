@@ -195,7 +195,9 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
 
     /** Returns a YAML scalar. A JSON string is a valid one. */
     private static String yaml(String text) {
-        return PLAIN_YAML.matcher(text).matches() ? text : TextNode.valueOf(text).toString();
+        return PLAIN_YAML.matcher(text).matches()
+                ? text
+                : TextNode.valueOf(text).toString();
     }
 
     private void print(List<Path> files, boolean newCluster, Instant deadline) {
@@ -210,6 +212,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
                         "wrote " + files.stream().map(Path::toString).collect(Collectors.joining(", ")),
                         "copy " + (newCluster ? "them" : "it and the cluster's " + SECRET_FILE) + " to "
                                 + configDirectory + " on each host, and start the servers before " + deadline + ":",
-                        "  systemctl enable --now " + (newCluster ? "argosy-namesrv " : "") + "argosy-broker@" + group));
+                        "  systemctl enable --now " + (newCluster ? "argosy-namesrv " : "") + "argosy-broker@"
+                                + group));
     }
 }

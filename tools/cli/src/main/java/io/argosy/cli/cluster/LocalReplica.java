@@ -70,8 +70,9 @@ record LocalReplica(BrokerConfig config) {
 
     /** For a member that was added at an address which the file does not list, assumes the usual port layout. */
     private String adminAddress(MemberInfo member) {
-        Optional<HostPort> added =
-                Optional.of(member.getPeerAddress()).filter(text -> !text.isEmpty()).map(HostPort::parse);
+        Optional<HostPort> added = Optional.of(member.getPeerAddress())
+                .filter(text -> !text.isEmpty())
+                .map(HostPort::parse);
         return config.addressesOf(member.getReplicaId())
                 .filter(listed -> config.replicas().containsKey(member.getReplicaId())
                         || added.equals(Optional.of(listed.peer())))

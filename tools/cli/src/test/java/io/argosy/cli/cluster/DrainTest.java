@@ -129,15 +129,19 @@ final class DrainTest {
                 .mapToObj(id -> cluster.replicas().broker(id).clientAddress().toString())
                 .collect(Collectors.joining(","));
         String file = Files.writeString(
-                        folder.resolve("hosts.yaml"), "hosts: " + hosts + "\nself: 3\nsecretFile: " + cluster.secretFile())
+                        folder.resolve("hosts.yaml"),
+                        "hosts: " + hosts + "\nself: 3\nsecretFile: " + cluster.secretFile())
                 .toString();
 
         Run drained = Run.of("raft", "drain", "--config", file, "--wait", "2m", "--timeout", "60s");
 
         assertThat(drained.out()).as(drained.err()).startsWith("replica 3 ").contains("you can stop it now");
         assertThat(done(cluster, "raft status")).containsPattern("3 +VOTER .*drained");
-        assertThat(Run.of("raft", "drain", "--config", file, "--undo", "--timeout", "60s").code()).isZero();
-        assertThat(Run.of("raft", "drain", "--config", file, "--replica", "3").err()).contains("either --replica or --config");
+        assertThat(Run.of("raft", "drain", "--config", file, "--undo", "--timeout", "60s")
+                        .code())
+                .isZero();
+        assertThat(Run.of("raft", "drain", "--config", file, "--replica", "3").err())
+                .contains("either --replica or --config");
         assertThat(Run.of("raft", "drain", "--config", file + "x").code()).isEqualTo(2);
     }
 
