@@ -387,7 +387,7 @@ final class BrokerConfigKeys {
      */
     static List<String> warnings(ResolvedConfig config) {
         ReplicaAddresses told =
-                config.get(REPLICA).map(config.get(REPLICAS)::get).orElse(null);
+                config.get(REPLICA).map(id -> config.get(REPLICAS).get(id)).orElse(null);
         if (told == null) {
             return HostKeys.warnings(config);
         }

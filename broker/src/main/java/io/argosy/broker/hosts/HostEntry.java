@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * One entry of the configuration key {@code hosts}: {@code HOST} or {@code HOST:PORT}.
+ * One entry of a configured host list: {@code HOST} or {@code HOST:PORT}.
  *
  * @param host a host name or an IP address, without brackets
  * @param clientPort the client port, which the peer, admin and metrics ports follow; empty if the port keys apply
