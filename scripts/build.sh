@@ -30,14 +30,19 @@ fingerprint() {
 # A manual build of selected modules may omit chaos-tests. Only chaos runs and the packages need that module.
 chaos_tests_are_built() { compgen -G "chaos-tests/target/argosy-chaos-tests-*.jar" >/dev/null; }
 
-# build_argosy [CHECK]: builds if the build is outdated or the command CHECK fails.
+# build_argosy [CHECK]: builds the jars and the class archive.
 build_argosy() {
+  build_jars "$@"
+  load_classes_ahead
+}
+
+# build_jars [CHECK]: builds if the build is outdated or the command CHECK fails.
+build_jars() {
   if ! { argosy_is_built && "${1:-true}"; }; then
     echo "==> building Argosy (the first time Maven downloads its libraries, which takes some minutes)"
     # The shaded jars for applications are not built, because no script runs them.
     run_maven -pl tools/cli,chaos-tests package
   fi
-  load_classes_ahead
 }
 
 # A failure to create the class archive is ignored, but Ctrl-C stops the script.

@@ -5,10 +5,11 @@ set -euo pipefail
 
 usage() {
   cat <<'TEXT'
-Usage: scripts/package.sh [--platforms LIST] [--image-base IMAGE] [--unpacked DIR]
+Usage: scripts/package.sh [--platforms LIST] [--image-base IMAGE] [--dependencies]
+       scripts/package.sh [--platforms LIST] --archive | --unpacked DIR
        scripts/package.sh --maven
 
-Creates in target/packages:
+Creates in target/packages, all with the version of pom.xml (scripts/release.sh builds a release version):
   argosy-VERSION.tar.gz        runs from any directory, with Java 17 or newer
   argosy_VERSION.deb           includes systemd services
   argosy-VERSION-image.tar     for "docker load" or "podman load"; neither is needed to build it
@@ -17,6 +18,8 @@ Creates in target/packages:
   --platforms LIST    native libraries to include: linux-x64, linux-arm64, macos-arm64 (default: this machine's platform)
   --image-base IMAGE  an image with Java 17 or newer, by name or as tar://FILE (default: none; the image then gets this
                       machine's Java and C library). An Alpine image must have the package libstdc++
+  --dependencies      also list the dependencies of all modules in target/bom.json, in CycloneDX format
+  --archive           only create the archive
   --unpacked DIR      only write the archive's contents to DIR, which must not exist
   --maven             only create maven/
 TEXT
@@ -24,7 +27,7 @@ TEXT
 
 caller=$PWD
 cd "$(dirname "$(readlink -f "$0")")/.."
-platforms='' image_base='' unpacked='' only_maven=''
+platforms='' image_base='' unpacked='' only_maven='' only_archive='' dependencies=''
 while [ $# -gt 0 ]; do
   case $1 in
     --platforms | --image-base | --unpacked)
@@ -34,13 +37,19 @@ while [ $# -gt 0 ]; do
     --platforms) platforms=$2; shift 2 ;;
     --image-base) image_base=$2; shift 2 ;;
     --unpacked) case $2 in /*) unpacked=$2 ;; *) unpacked=$caller/$2 ;; esac; shift 2 ;;
+    --dependencies) dependencies=yes; shift ;;
+    --archive) only_archive=yes; shift ;;
     --maven) only_maven=yes; shift ;;
     -h | --help) usage; exit 0 ;;
     *) echo "unknown option $1; see scripts/package.sh --help" >&2; exit 2 ;;
   esac
 done
-if [ -n "$only_maven" ] && [ -n "$platforms$image_base$unpacked" ]; then
+if [ -n "$only_maven" ] && [ -n "$platforms$image_base$unpacked$only_archive$dependencies" ]; then
   echo "--maven takes no other option; see scripts/package.sh --help" >&2
+  exit 2
+fi
+if [ -n "$only_archive" ] && [ -n "$image_base$unpacked$dependencies" ]; then
+  echo "--archive takes no other option than --platforms; see scripts/package.sh --help" >&2
   exit 2
 fi
 case $(uname -m) in
@@ -59,28 +68,35 @@ out=$PWD/target/packages
 
 # publish ARTIFACT MODULE SOURCES PACKAGE: publishes MODULE's jar, with the sources of module SOURCES and the Javadoc of PACKAGE.
 publish() {
-  # Drop -SNAPSHOT, because Maven requires repository metadata for snapshot versions.
-  local release=${version%-SNAPSHOT} work=$3/target/javadoc file
-  local name=$out/maven/io/argosy/$1/$release/$1-$release
+  local work=$3/target/javadoc file
+  local name=$out/maven/io/argosy/$1/$version/$1-$version
   mkdir -p "${name%/*}"
   cp "$2/target/$1-$version.jar" "$name.jar"
   # Replace each @NAME.version@ with that property of the root POM.
-  sed -e "s/@version@/$release/" -e "$(sed -n 's:^ *<\([a-z0-9-]*\.version\)>\(.*\)</.*:s/@\1@/\2/:p' pom.xml)" \
+  sed -e "s/@version@/$version/" -e "$(sed -n 's:^ *<\([a-z0-9-]*\.version\)>\(.*\)</.*:s/@\1@/\2/:p' pom.xml)" \
     "packaging/src/maven/$1.xml" >"$name.pom"
   if grep '@.*@' "$name.pom" >&2; then echo "pom.xml has no such property" >&2; exit 1; fi
   "$jdk/bin/jar" --create --file "$name-sources.jar" -C "$3/src/main/java" . LICENSE
   rm -rf "$work"
-  "$jdk/bin/javadoc" -J-XX:TieredStopAtLevel=1 -quiet -Xdoclint:none -notimestamp -encoding UTF-8 -windowtitle "$1 $release" -d "$work" \
+  "$jdk/bin/javadoc" -J-XX:TieredStopAtLevel=1 -quiet -Xdoclint:none -notimestamp -encoding UTF-8 -windowtitle "$1 $version" -d "$work" \
     -sourcepath "$3/src/main/java" -classpath "$(cat "$3/target/classpath")" "$4"
   "$jdk/bin/jar" --create --file "$name-javadoc.jar" -C "$work" .
   for file in "$name"*; do
     { sha1sum "$file" 2>/dev/null || shasum "$file"; } | cut -c1-40 >"$file.sha1"
+    { md5sum "$file" 2>/dev/null || md5 -q "$file"; } | cut -c1-32 >"$file.md5"
   done
 }
 
+# build_for_applications [MODULES]: builds the jars that applications use, and MODULES in the same Maven run.
+build_for_applications() {
+  local goals=(package dependency:build-classpath -Dmdep.outputFile=target/classpath)
+  [ -z "$dependencies" ] || goals+=(org.cyclonedx:cyclonedx-maven-plugin:2.9.3:makeAggregateBom -DschemaVersion=1.6
+    -DoutputFormat=json -DoutputReactorProjects=false -DincludeProvidedScope=false)
+  echo "==> building Argosy (the first time Maven downloads its libraries, which takes some minutes)"
+  run_maven -pl "client/shaded,client/junit,client/spring${1:+,$1}" "${goals[@]}"
+}
+
 lay_out_maven() {
-  echo "==> packing the jars for applications (the first time Maven downloads its libraries)"
-  run_maven -pl client/shaded,client/junit,client/spring package dependency:build-classpath -Dmdep.outputFile=target/classpath
   rm -rf "$out/maven"
   publish argosy-client client/shaded client/core io.argosy.client
   publish argosy-test client/junit client/junit io.argosy.test
@@ -89,10 +105,14 @@ lay_out_maven() {
 }
 
 if [ -n "$only_maven" ]; then
+  build_for_applications
   lay_out_maven
   exit 0
+elif [ -n "$unpacked$only_archive" ]; then
+  build_jars chaos_tests_are_built
+else
+  build_for_applications tools/cli,chaos-tests
 fi
-build_argosy chaos_tests_are_built
 
 # lay_out DIR CONF DATA [NATIVE]: creates bin, conf and lib in DIR, configured for the directories CONF and DATA. The native
 # libraries are extracted into NATIVE.
@@ -104,7 +124,7 @@ lay_out() {
   cp chaos-tests/target/argosy-chaos-tests-*.jar chaos-tests/src/main/resources/logback.xml "$1/chaos/"
   lay_out_simulator "$1/sim"
   # Include the files that the documentation links to.
-  cp LICENSE README.md README_zh.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md SECURITY.md "$1/"
+  cp LICENSE README.md README_zh.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md RELEASING.md SECURITY.md "$1/"
   cp -r docs "$1/"
   # Packages have no source code, so a link to it becomes plain text.
   find "$1/docs" -name '*.md' -exec sed -i -E \
@@ -129,11 +149,14 @@ lay_out_simulator() {
   find "$1/classes/io" -type d -empty -delete
 }
 
-# without_musl LIB: removes the musl builds for systems that are known to use glibc, which saves 7 MB.
-without_musl() {
+# only_linux LIB [-glibc]: removes the native libraries of other operating systems. With -glibc it also removes the musl
+# builds, which saves 7 MB per platform.
+only_linux() {
+  local linux
+  linux=$(tr , '\n' <<<"$platforms" | sed -n "s/^linux-.*/&${2:-}/p" | paste -s -d , -)
   rm -r "$1"
   mkdir "$1"
-  "$jdk/bin/java" packaging/NativeLibraries.java "$archive/lib" "$1" "$(printf %s "$platforms" | sed 's/linux-[a-z0-9]*/&-glibc/g')"
+  "$jdk/bin/java" packaging/NativeLibraries.java "$archive/lib" "$1" "${linux:-$platforms}"
 }
 
 # configuration DIR CONF DATA NEW: writes the configuration files. NEW is the prefix of keys that would lock clients out if a
@@ -156,6 +179,11 @@ mkdir -p "$out"
 echo "==> laying out argosy $version for $platforms"
 archive=$out/argosy-$version
 lay_out "$archive" conf data "$out/native"
+if [ -n "$only_archive" ]; then
+  mvn -B -ntp -q -f packaging/pom.xml assembly:single@archive
+  ls -l "$out"/*.tar.gz
+  exit 0
+fi
 
 lay_out_deb() {
   local root=$out/deb/root
@@ -163,7 +191,7 @@ lay_out_deb() {
     "$root/usr/lib/systemd/system" "$root/etc/argosy" "$root/etc/default"
   cp -r "$archive/." "$root/usr/share/argosy/"
   rm -r "$root/usr/share/argosy/conf"
-  without_musl "$root/usr/share/argosy/lib"
+  only_linux "$root/usr/share/argosy/lib" -glibc
   cp LICENSE "$root/usr/share/doc/argosy/copyright"
   cp packaging/src/systemd/* "$root/usr/lib/systemd/system/"
   cp packaging/src/deb/default "$root/etc/default/argosy"
@@ -200,8 +228,11 @@ lay_out_image() {
   configuration "$root/opt/argosy/conf" conf data '# '
   # These scripts need system tools that the image lacks.
   rm -r "$root"/opt/argosy/{chaos,sim} "$root"/opt/argosy/bin/{cluster,own-cluster,class-archive,chaos,lossy,simulate}.sh
-  [ -z "$image_base" ] || return 0
-  without_musl "$root/opt/argosy/lib"
+  if [ -n "$image_base" ]; then
+    only_linux "$root/opt/argosy/lib"
+    return 0
+  fi
+  only_linux "$root/opt/argosy/lib" -glibc
   # The available modules depend on the JDK. Native libraries are stripped only if binutils is installed.
   local modules=java.se module strip=--strip-java-debug-attributes
   for module in jdk.httpserver jdk.unsupported jdk.crypto.ec jdk.management jdk.naming.dns jdk.random jdk.zipfs jdk.localedata; do

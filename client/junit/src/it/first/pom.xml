@@ -26,13 +26,13 @@
     <dependency>
       <groupId>io.argosy</groupId>
       <artifactId>argosy-client</artifactId>
-      <version>0.1.0</version>
+      <version>0.1.0-SNAPSHOT</version>
     </dependency>
     <!-- Brings JUnit 5 and AssertJ, unless you name your own. -->
     <dependency>
       <groupId>io.argosy</groupId>
       <artifactId>argosy-test</artifactId>
-      <version>0.1.0</version>
+      <version>0.1.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -52,6 +52,7 @@ class PackageIT {
                         "ARCHITECTURE.md",
                         "CHANGELOG.md",
                         "CONTRIBUTING.md",
+                        "RELEASING.md",
                         "SECURITY.md",
                         "LICENSE",
                         "README.md",

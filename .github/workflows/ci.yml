@@ -1,0 +1,63 @@
+name: CI
+
+on:
+  push:
+    branches: [main, 'release/**']
+  pull_request:
+  # The release workflow runs these jobs too.
+  workflow_call:
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  verify:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        java: ['17', '25']
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: ${{ matrix.java }}
+          cache: maven
+      # scripts/setup-tests.sh installs some tools with micromamba.
+      - uses: mamba-org/setup-micromamba@v2
+      - run: scripts/verify.sh
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-logs-java-${{ matrix.java }}
+          overwrite: true
+          path: |
+            target/verify
+            **/target/*-reports
+            chaos-tests/target/cluster-logs
+
+  dry-run:
+    # On a tag, the release workflow builds the real packages.
+    if: github.ref_type != 'tag'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: '17'
+          cache: maven
+      - uses: azure/setup-helm@v4
+      - run: scripts/release.sh --dry-run
