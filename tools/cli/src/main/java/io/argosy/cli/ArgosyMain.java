@@ -10,6 +10,8 @@ import io.argosy.cli.cluster.BrokerGroupCommand;
 import io.argosy.cli.cluster.ClusterCommand;
 import io.argosy.cli.cluster.InspectRaftLogCommand;
 import io.argosy.cli.cluster.RaftCommand;
+import io.argosy.cli.config.ApplyCommand;
+import io.argosy.cli.config.ExportCommand;
 import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.cli.dlq.DlqCommand;
@@ -107,6 +109,8 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             AclCommand.class,
             GenerateCertsCommand.class,
             NamespaceCommand.class,
+            ExportCommand.class,
+            ApplyCommand.class,
             AuditCommand.class,
             ProfileCommand.class,
             ConsoleCommand.class,

@@ -33,6 +33,7 @@ final class CliFoldersTest {
             Map.entry("dlq", List.of()),
             Map.entry("backup", List.of()),
             Map.entry("users", List.of()),
+            Map.entry("config", List.of("topics", "users")),
             Map.entry("secrets", List.of()),
             Map.entry("cluster", List.of("users", "secrets", "topics")),
             Map.entry("support", List.of()),

@@ -155,6 +155,7 @@ final class GoldenNamesTest {
 
     private void sendAndReceive(SortedSet<String> fields) throws IOException {
         Path lines = Files.writeString(folder.resolve("lines"), "one\ntwo\n");
+        Path config = Files.writeString(folder.resolve("config"), "groups: {g: {attempts: 20}}");
         try (DevCluster cluster = TestClusters.start(folder.resolve("data"), DevPorts::alone)) {
             assertThat(Run.at(cluster, "group", "create", "g").code()).isZero();
             String admin = "127.0.0.1:" + (cluster.ports().replicas().get(0) + 2);
@@ -173,6 +174,7 @@ final class GoldenNamesTest {
                     "dlq show g",
                     "dlq reasons g",
                     "dlq redrive g",
+                    "apply -f " + config,
                     "group list")) {
                 add(Run.at(cluster, (line + " -o jsonl").split(" ", -1)), fields);
             }

@@ -20,22 +20,7 @@ import java.util.Optional;
 /** Handles the admin request that creates a consumer group or changes its settings. */
 record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
 
-    private static final int ATTEMPTS_MAX = 1000;
-    private static final int DELAYS_MAX = 64;
-    /**
-     * The longest configurable time for which a consumer group retains messages for a subscription filter that no
-     * consumer currently uses. It equals the default time for which a full topic retains messages for an inactive
-     * consumer group.
-     */
-    private static final Duration KEEP_FILTERS_MAX = Duration.ofDays(7);
-
     private static final int REASON_CHARS_MAX = 1000;
-
-    /**
-     * The longest allowed retry delay. It equals the longest time for which a delivered message can stay hidden from
-     * other consumers.
-     */
-    private static final long DELAY_MILLIS_MAX = Duration.ofHours(12).toMillis();
 
     void configure(ConfigureGroupRequest request, AdminCall<ConfigureGroupResponse> call) {
         if (call.lacks(Feature.ATTEMPTS)
@@ -93,16 +78,18 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
 
     private static Optional<String> problem(ConfigureGroupRequest request) {
         List<Long> delays = request.getDelays().getMillisList();
-        if (request.getAttempts() < 0 || request.getAttempts() > ATTEMPTS_MAX) {
-            return Optional.of("the maximum number of delivery attempts must be from 1 to " + ATTEMPTS_MAX);
-        }
-        if (delays.size() > DELAYS_MAX || delays.stream().anyMatch(delay -> delay < 0 || delay > DELAY_MILLIS_MAX)) {
+        if (request.getAttempts() < 0 || request.getAttempts() > ConsumerGroupSettings.ATTEMPTS_MAX) {
             return Optional.of(
-                    "at most " + DELAYS_MAX + " retry delays are allowed, and each delay must be at most 12h");
+                    "the maximum number of delivery attempts must be from 1 to " + ConsumerGroupSettings.ATTEMPTS_MAX);
         }
-        if (request.getKeepFiltersMillis() > KEEP_FILTERS_MAX.toMillis()) {
-            return Optional.of(
-                    "the time for which filters are kept must be at most " + KEEP_FILTERS_MAX.toDays() + " days");
+        if (delays.size() > ConsumerGroupSettings.DELAYS_MAX
+                || delays.stream().anyMatch(delay -> delay < 0 || delay > ConsumerGroupSettings.DELAY_MAX.toMillis())) {
+            return Optional.of("at most " + ConsumerGroupSettings.DELAYS_MAX
+                    + " retry delays are allowed, and each delay must be at most 12h");
+        }
+        if (request.getKeepFiltersMillis() > ConsumerGroupSettings.KEEP_FILTERS_MAX.toMillis()) {
+            return Optional.of("the time for which filters are kept must be at most "
+                    + ConsumerGroupSettings.KEEP_FILTERS_MAX.toDays() + " days");
         }
         if (request.getIfAllFail() == IfAllFail.UNRECOGNIZED) {
             return Optional.of("invalid action for when all messages fail: use 'wait' or 'go-on'");

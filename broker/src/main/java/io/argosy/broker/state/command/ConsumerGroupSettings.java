@@ -54,6 +54,24 @@ public record ConsumerGroupSettings(
     /** The highest allowed setting for the time that a consumer has to acknowledge a delivered message. */
     public static final Duration ACK_TIMEOUT_MAX = Duration.ofHours(3);
 
+    public static final int ATTEMPTS_MAX = 1000;
+
+    /** The maximum number of retry delays. */
+    public static final int DELAYS_MAX = 64;
+
+    /**
+     * The longest allowed retry delay. It equals the longest time for which a delivered message can stay hidden from
+     * other consumers.
+     */
+    public static final Duration DELAY_MAX = Duration.ofHours(12);
+
+    /**
+     * The longest configurable time for which a consumer group retains messages for a subscription filter that no
+     * consumer currently uses. It equals the default time for which a full topic retains messages for an inactive
+     * consumer group.
+     */
+    public static final Duration KEEP_FILTERS_MAX = Duration.ofDays(7);
+
     private static final byte ATTEMPTS = 2;
     private static final byte DELAYS = 3;
     private static final byte START = 4;

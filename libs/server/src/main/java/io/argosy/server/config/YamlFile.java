@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -65,9 +66,35 @@ public final class YamlFile {
      * @throws ConfigException if the text is not valid YAML
      */
     public static YamlFile parse(String label, String text) {
+        LoadSettings settings = LoadSettings.builder().setLabel(label).build();
+        return new YamlFile(label, compose(label, text, () -> new Compose(settings).composeString(text)));
+    }
+
+    /**
+     * Parses YAML text that can hold several documents, and returns the root node of each. The number of aliases is not
+     * limited, so the caller must bound its walk over the nodes.
+     *
+     * @throws ConfigException if the text is not valid YAML
+     */
+    public static List<Node> documents(String label, String text, int codePointsMax) {
+        LoadSettings settings = LoadSettings.builder()
+                .setLabel(label)
+                .setCodePointLimit(codePointsMax)
+                .setMaxAliasesForCollections(Integer.MAX_VALUE)
+                .build();
+        return compose(label, text, () -> {
+            List<Node> roots = new ArrayList<>();
+            new Compose(settings).composeAllFromString(text).forEach(roots::add);
+            return roots;
+        });
+    }
+
+    private static <T> T compose(String label, String text, Supplier<T> composer) {
         try {
-            LoadSettings settings = LoadSettings.builder().setLabel(label).build();
-            return new YamlFile(label, new Compose(settings).composeString(text));
+            return composer.get();
+        } catch (StackOverflowError e) {
+            // The parser is recursive, and has no limit of its own.
+            throw new ConfigException(List.of(label + ": not valid YAML: lists or mappings are nested too deeply"));
         } catch (MarkedYamlEngineException e) {
             String place = location(label, e.getProblemMark().or(e::getContextMark));
             throw new ConfigException(List.of(place + ": not valid YAML: " + e.getProblem() + invisible(text)));
@@ -225,7 +252,7 @@ public final class YamlFile {
     }
 
     /** Formats a location as {@code file:line:column}, with line and column starting at 1. */
-    private static String location(String label, Optional<Mark> mark) {
+    public static String location(String label, Optional<Mark> mark) {
         return label
                 + mark.map(m -> ":" + (m.getLine() + 1) + ":" + (m.getColumn() + 1))
                         .orElse("");

@@ -9,6 +9,7 @@ import io.argosy.admin.FileErrorText;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.query.AccessControlMode;
 import io.argosy.cli.connection.ClusterClientCommand;
+import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.DescribeReplicaResponse;
@@ -59,14 +60,16 @@ public final class AccessControlCommands {
         public void run() {
             ClusterSettings settings;
             try (AdminClient admin = common.admin()) {
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
                 AccessControlMode wanted = mode;
                 if (wanted == null) {
                     settings = shared.read();
                 } else {
                     if (wanted == AccessControlMode.ON) {
                         shared.requireAll();
-                        requireNothingMissing(admin, AccessControlMode.of(shared.read()));
+                        if (!yes) {
+                            requireNothingMissing(admin, common, AccessControlMode.of(shared.read()), "--yes");
+                        }
                     }
                     settings = shared.change(editing -> editing.settings
                             .setAccess(wanted.wireMode)
@@ -83,41 +86,47 @@ public final class AccessControlCommands {
                                             + System.lineSeparator()
                                     : ""));
         }
+    }
 
-        private void requireNothingMissing(AdminClient admin, AccessControlMode now) {
-            if (yes || now == AccessControlMode.ON) {
-                return;
-            }
-            String anyway = " --yes to enable access control anyway for " + common.cluster();
-            CommandFailure.rejectIf(
-                    now == AccessControlMode.OFF,
-                    "access control is off, so Argosy cannot tell which clients mode 'on' would reject. To"
-                            + " find out, first run 'argosy cluster access log'. Alternatively, add" + anyway);
-            AclCommand.MissingPermissions counted = AclCommand.missing(admin, common, false);
-            if (!counted.whole()) {
-                throw CommandFailure.rejected(
-                        "not all replicas reported which permissions their clients lack. Try again when all"
-                                + " replicas respond, or add" + anyway);
-            }
-            List<MissingRight> missing = counted.rights().stream()
-                    .filter(right -> !AclCommand.isOfUnknownKey(right))
-                    .toList();
-            if (!missing.isEmpty()) {
-                throw CommandFailure.rejected("clients lack " + missing.size()
-                        + " permissions that they need, so their requests would be rejected. Grant the permissions"
-                        + " that 'argosy acl missing' lists, or add" + anyway);
-            }
-            CommandFailure.rejectIf(
-                    counted.incomplete(),
-                    "the list of missing permissions overflowed, so clients may lack permissions that it does"
-                            + " not show. Reset the list with 'argosy acl missing --forget' and let all clients run for"
-                            + " a while. Alternatively, add" + anyway);
-            // Clients with unknown access keys cause only a warning. Anyone can send a made-up key, and that must not
-            // keep an operator from enabling access control.
-            if (missing.size() < counted.rights().size()) {
-                common.note("warning: some clients use access keys that belong to no user. These clients are rejected"
-                        + " from now on; 'argosy acl missing' lists their addresses");
-            }
+    /**
+     * Fails if switching access control on could reject clients that work now.
+     *
+     * @param override the option that skips this check, for the error message
+     */
+    public static void requireNothingMissing(
+            AdminClient admin, ClusterConnectionOptions common, AccessControlMode now, String override) {
+        if (now == AccessControlMode.ON) {
+            return;
+        }
+        String anyway = " " + override + " to enable access control anyway for " + common.cluster();
+        CommandFailure.rejectIf(
+                now == AccessControlMode.OFF,
+                "access control is off, so Argosy cannot tell which clients mode 'on' would reject. To"
+                        + " find out, first run 'argosy cluster access log'. Alternatively, add" + anyway);
+        AclCommand.MissingPermissions counted = AclCommand.missing(admin, common, false);
+        if (!counted.whole()) {
+            throw CommandFailure.rejected(
+                    "not all replicas reported which permissions their clients lack. Try again when all"
+                            + " replicas respond, or add" + anyway);
+        }
+        List<MissingRight> missing = counted.rights().stream()
+                .filter(right -> !AclCommand.isOfUnknownKey(right))
+                .toList();
+        if (!missing.isEmpty()) {
+            throw CommandFailure.rejected("clients lack " + missing.size()
+                    + " permissions that they need, so their requests would be rejected. Grant the permissions"
+                    + " that 'argosy acl missing' lists, or add" + anyway);
+        }
+        CommandFailure.rejectIf(
+                counted.incomplete(),
+                "the list of missing permissions overflowed, so clients may lack permissions that it does"
+                        + " not show. Reset the list with 'argosy acl missing --forget' and let all clients run for"
+                        + " a while. Alternatively, add" + anyway);
+        // Clients with unknown access keys cause only a warning. Anyone can send a made-up key, and that must not
+        // keep an operator from enabling access control.
+        if (missing.size() < counted.rights().size()) {
+            common.note("warning: some clients use access keys that belong to no user. These clients are rejected"
+                    + " from now on; 'argosy acl missing' lists their addresses");
         }
     }
 
@@ -144,7 +153,7 @@ public final class AccessControlCommands {
         @Override
         public void run() {
             try (AdminClient admin = common.admin()) {
-                new ClusterSettingsEditor(admin, common).moveTo(admin.group(name), replace);
+                new ClusterSettingsEditor(admin, common::note).moveTo(admin.group(name), replace);
             }
             common.showText(
                     "SettingsHome",
@@ -203,7 +212,7 @@ public final class AccessControlCommands {
             }
             ClusterSecret given = other.next != null ? load(other.next) : load(other.old);
             try (AdminClient admin = common.admin()) {
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
                 if (shared.read().getLockedKeysCount() > 0) {
                     ClusterSecret now = admin.secret();
                     shared.change(editing ->
@@ -225,7 +234,7 @@ public final class AccessControlCommands {
                         "the --secret-file has only one secret. Add a line with --- and a line with the new"
                                 + " secret, copy the file to all servers, and run this command again");
                 requireKnown(admin, both.newest());
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
                 if (shared.read().getLockedKeysCount() > 0) {
                     shared.change(editing -> editing.sealFor(both));
                 }

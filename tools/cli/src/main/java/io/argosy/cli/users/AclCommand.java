@@ -257,7 +257,7 @@ public final class AclCommand extends ParentCommand {
             ClusterSettings settings;
             try (AdminClient admin = common.admin()) {
                 counted = missing(admin, common, forget);
-                settings = new ClusterSettingsEditor(admin, common).read();
+                settings = new ClusterSettingsEditor(admin, common::note).read();
             }
             if (counted.incomplete) {
                 common.note("warning: the list is incomplete, because clients lacked more permissions than the"
@@ -358,7 +358,7 @@ public final class AclCommand extends ParentCommand {
     static MissingPermissions missing(AdminClient admin, ClusterConnectionOptions common, boolean forget) {
         ListMissingRightsRequest request =
                 ListMissingRightsRequest.newBuilder().setForget(forget).build();
-        List<ReplicaResult<ListMissingRightsResponse>> said = new ClusterSettingsEditor(admin, common)
+        List<ReplicaResult<ListMissingRightsResponse>> said = new ClusterSettingsEditor(admin, common::note)
                 .queryAll(group -> admin.askEach(group.replicas(), stub -> stub.listMissingRights(request)));
         List<ListMissingRightsResponse> answers =
                 said.stream().flatMap(each -> each.answer().stream()).toList();

@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -42,7 +43,7 @@ import java.util.function.Supplier;
  * read returns the newest one. Changes go to one designated broker group, called the home, which is initially the first
  * by name. A change is retried if it conflicts with a concurrent one.
  */
-final class ClusterSettingsEditor {
+public final class ClusterSettingsEditor {
 
     private static final long COPIED_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -56,15 +57,15 @@ final class ClusterSettingsEditor {
      * another client changes the settings concurrently.
      */
     @FunctionalInterface
-    interface SettingsEdit {
+    public interface SettingsEdit {
         void apply(SettingsDraft editing);
     }
 
     /** A mutable copy of the settings, with operations that encrypt users' secrets. */
-    static final class SettingsDraft {
+    public static final class SettingsDraft {
         private final UserSecretSealer sealing;
         private final Set<ByteString> sealed;
-        final ClusterSettings.Builder settings;
+        public final ClusterSettings.Builder settings;
 
         /**
          * Creates a mutable copy of the settings for one attempt to change them.
@@ -78,7 +79,7 @@ final class ClusterSettingsEditor {
         }
 
         /** Encrypts a user's secret for storage in the settings. */
-        ByteString seal(byte[] userSecret) {
+        public ByteString seal(byte[] userSecret) {
             if (settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0)) {
                 settings.clearLockedKeys(); // No user has a stored secret, so the old encryption keys can be discarded.
             }
@@ -149,38 +150,39 @@ final class ClusterSettingsEditor {
     private record BrokerGroupCopy(Group group, Optional<SettingsTable> table, boolean enforcesTenantLimits) {}
 
     private final AdminClient admin;
-    private final ClusterConnectionOptions common;
+    private final Consumer<String> notes;
     private final SecureRandom random = new SecureRandom();
     private final List<Group> groups;
     private final List<CommandFailure> unavailable = new ArrayList<>();
 
-    ClusterSettingsEditor(AdminClient admin, ClusterConnectionOptions common) {
+    /** Creates an editor that passes its notes and warnings for the user to {@code notes}. */
+    public ClusterSettingsEditor(AdminClient admin, Consumer<String> notes) {
         this.admin = admin;
-        this.common = common;
+        this.notes = notes;
         this.groups = admin.groups();
     }
 
     /** Reads the cluster-wide settings, using an admin client that is opened for this call. */
     static ClusterSettings read(ClusterConnectionOptions common) {
         try (AdminClient admin = common.admin()) {
-            return new ClusterSettingsEditor(admin, common).read();
+            return new ClusterSettingsEditor(admin, common::note).read();
         }
     }
 
     /** Changes the cluster-wide settings, using an admin client that is opened for this call. */
     static ClusterSettings change(ClusterConnectionOptions common, SettingsEdit edit) {
         try (AdminClient admin = common.admin()) {
-            return new ClusterSettingsEditor(admin, common).change(edit);
+            return new ClusterSettingsEditor(admin, common::note).change(edit);
         }
     }
 
     /** Reads each broker group's copy of the cluster-wide settings, and returns the newest. */
-    ClusterSettings read() {
+    public ClusterSettings read() {
         return content(newest(parts()));
     }
 
     /** Fails if a broker group is unreachable or does not support cluster-wide settings yet. */
-    void requireAll() {
+    public void requireAll() {
         parts();
         if (!unavailable.isEmpty()) {
             throw unavailable.get(0);
@@ -252,7 +254,7 @@ final class ClusterSettingsEditor {
     }
 
     /** Applies the edit, and waits briefly until all replicas have the new settings. */
-    ClusterSettings change(SettingsEdit edit) {
+    public ClusterSettings change(SettingsEdit edit) {
         long startNanos = System.nanoTime();
         // For each attempt, maps the settings that it read to the edited settings that it sent. If a retry reads
         // settings that were sent earlier, that attempt was committed and only its response was lost.
@@ -389,7 +391,7 @@ final class ClusterSettingsEditor {
             // Write to the other broker groups in parallel, so that the timeouts of those without a leader do not add
             // up.
             admin.inParallel(others, group -> problem(group, moved))
-                    .forEach(answer -> answer.get().ifPresent(common::note));
+                    .forEach(answer -> answer.get().ifPresent(notes));
         }
         awaitCopies(stamp);
     }
@@ -505,7 +507,7 @@ final class ClusterSettingsEditor {
                                 said.replica().connected() || said.answer().isPresent()));
         List<String> addresses =
                 late.stream().map(said -> said.replica().clientAddress()).toList();
-        common.note("note: the change was applied, but these replicas have not confirmed it yet: "
+        notes.accept("note: the change was applied, but these replicas have not confirmed it yet: "
                 + String.join(", ", addresses));
     }
 

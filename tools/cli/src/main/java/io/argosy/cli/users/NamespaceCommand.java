@@ -108,7 +108,7 @@ public final class NamespaceCommand extends ParentCommand {
         public void run() {
             CommandFailure.usageIf(Namespaces.nameProblem(which.name));
             try (AdminClient admin = common.admin()) {
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
                 if (!shared.read().getNamespacesList().contains(which.name)) {
                     which.requireNoClients(admin, common, shared, client -> !hasFullNames(client));
                 }
@@ -124,22 +124,22 @@ public final class NamespaceCommand extends ParentCommand {
                     "clients of namespace " + which.name + " have their own topics and consumer groups: " + which.name
                             + "%NAME");
         }
+    }
 
-        /**
-         * Returns whether the client puts the namespace prefix into its topic and consumer group names itself, as
-         * clients of RocketMQ's remoting protocol do. Isolating the namespace changes nothing for such a client.
-         */
-        private static boolean hasFullNames(ClientInfo client) {
-            List<String> names = new ArrayList<>(client.getTopicsList());
-            if (!client.getGroup().isEmpty()) {
-                names.add(client.getGroup());
-            }
-            return !names.isEmpty()
-                    && !client.getMoreTopics()
-                    && names.stream()
-                            .allMatch(name ->
-                                    Namespaces.join(client.getNamespace(), name).equals(name));
+    /**
+     * Returns whether the client puts the namespace prefix into its topic and consumer group names itself, as
+     * clients of RocketMQ's remoting protocol do. Isolating the namespace changes nothing for such a client.
+     */
+    public static boolean hasFullNames(ClientInfo client) {
+        List<String> names = new ArrayList<>(client.getTopicsList());
+        if (!client.getGroup().isEmpty()) {
+            names.add(client.getGroup());
         }
+        return !names.isEmpty()
+                && !client.getMoreTopics()
+                && names.stream()
+                        .allMatch(name ->
+                                Namespaces.join(client.getNamespace(), name).equals(name));
     }
 
     private record Row(String name, boolean separate, long clients) {}
@@ -166,7 +166,7 @@ public final class NamespaceCommand extends ParentCommand {
             ClusterSettings settings;
             Map<String, Long> clients;
             try (AdminClient admin = common.admin()) {
-                settings = new ClusterSettingsEditor(admin, common).read();
+                settings = new ClusterSettingsEditor(admin, common::note).read();
                 clients = ClientCommand.connected(admin, new BrokerGroupFanOut(common::note)).stream()
                         .map(ClientInfo::getNamespace)
                         .filter(name -> !name.isEmpty())
@@ -200,7 +200,7 @@ public final class NamespaceCommand extends ParentCommand {
         @Override
         public void run() {
             try (AdminClient admin = common.admin()) {
-                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common);
+                ClusterSettingsEditor shared = new ClusterSettingsEditor(admin, common::note);
                 if (!shared.read().getNamespacesList().contains(which.name)) {
                     throw CommandFailure.rejected("nothing to delete: there is no isolated namespace named '"
                             + which.name + "'. Run 'argosy namespace list' to see the isolated namespaces");

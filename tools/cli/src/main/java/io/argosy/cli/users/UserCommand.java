@@ -93,11 +93,7 @@ public final class UserCommand extends ParentCommand {
             try {
                 String secret = UserSecretFile.read(file);
                 CommandFailure.usageIf(secret.isEmpty(), "--secret-from: " + file + " is empty");
-                if (secret.length() < SECRET_CHARACTERS_GOOD) {
-                    common.note("warning: a secret of " + secret.length()
-                            + " characters can be guessed. Generate a stronger secret with 'argosy user secret', then"
-                            + " switch the clients to the new secret");
-                }
+                weakSecretWarning(secret).ifPresent(common::note);
                 return secret;
             } catch (IOException e) {
                 throw CommandFailure.usage("--secret-from: cannot read " + file + ": " + FileErrorText.of(e));
@@ -107,6 +103,15 @@ public final class UserCommand extends ParentCommand {
         boolean isGiven() {
             return file != null;
         }
+    }
+
+    /** Returns a warning if a secret that the operator supplied is short enough to be guessed. */
+    public static Optional<String> weakSecretWarning(String secret) {
+        return secret.length() >= SECRET_CHARACTERS_GOOD
+                ? Optional.empty()
+                : Optional.of("warning: a secret of " + secret.length()
+                        + " characters can be guessed. Generate a stronger secret with 'argosy user secret', then"
+                        + " switch the clients to the new secret");
     }
 
     /** {@code argosy user create}: creates a user and prints its secret. */
@@ -207,7 +212,7 @@ public final class UserCommand extends ParentCommand {
             Map<String, Set<String>> addresses = new HashMap<>();
             Map<String, Long> olderSecrets = new HashMap<>();
             try (AdminClient admin = common.admin()) {
-                settings = new ClusterSettingsEditor(admin, common).read();
+                settings = new ClusterSettingsEditor(admin, common::note).read();
                 // Tolerate unreachable broker groups here. They only make the counts of client addresses too low, and
                 // the list of users is still complete.
                 ClientCommand.connected(admin, new BrokerGroupFanOut(common::note))
@@ -378,6 +383,9 @@ public final class UserCommand extends ParentCommand {
             if (end) {
                 CommandFailure.usageIf(given.isGiven(), "--end cannot be combined with --secret-from");
                 alter(common, name, user -> {
+                    CommandFailure.rejectIf(
+                            user.getSecretsCount() == 0,
+                            "user '" + name + "' has no secret; generate one with 'argosy user secret " + name + "'");
                     var newest = user.getSecrets(user.getSecretsCount() - 1);
                     user.clearSecrets().addSecrets(newest);
                 });

@@ -1,0 +1,169 @@
+package io.argosy.cli.config;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.query.DescribeCurrentUser;
+import io.argosy.cli.basics.ConfirmationOption;
+import io.argosy.cli.connection.ClusterClientCommand;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code argosy apply}: changes the cluster to match configuration files. */
+@Command(
+        name = "apply",
+        description = {
+            "Creates and changes topics, consumer groups, namespaces and users to match YAML files.",
+            "The command validates all changes before it makes the first one. Settings that the files omit keep"
+                    + " their values. If the command fails partway, run it again to make the remaining changes.",
+            "'argosy export' prints the current configuration in the same format."
+        },
+        footer = {
+            "argosy apply -f cluster.yaml --dry-run",
+            "argosy apply -f cluster.yaml",
+            "argosy apply -f cluster.yaml --prune --yes"
+        })
+public final class ApplyCommand extends ClusterClientCommand implements Callable<Integer> {
+
+    private static final String KIND = "ConfigChanges";
+
+    @Option(
+            names = {"-f", "--file"},
+            paramLabel = "FILE",
+            required = true,
+            description = "File to apply, or - for standard input. Repeat the option to combine several files")
+    private List<Path> files = new ArrayList<>();
+
+    @Option(names = "--dry-run", description = "Validate and show the changes without making them")
+    private boolean dryRun;
+
+    @Option(
+            names = "--check",
+            description = "Show the differences without changing anything, and exit with code 5 if there are any")
+    private boolean check;
+
+    @Option(
+            names = "--prune",
+            description = "In the sections that the files contain, also delete unlisted topics, consumer groups and"
+                    + " namespaces, and disable unlisted users. Deleted topics and consumer groups can be restored"
+                    + " for 24 hours. Requires --yes, and '...' as the last line of each file")
+    private boolean prune;
+
+    @Option(
+            names = "--force",
+            description = "Switch access control on, or create a namespace, even if that can disrupt clients")
+    private boolean force;
+
+    @Mixin
+    private final ConfirmationOption confirmation = new ConfirmationOption();
+
+    @Override
+    public Integer call() {
+        DesiredConfig desired =
+                ConfigFileParser.parse(files.stream().map(ConfigFile::read).toList(), prune);
+        boolean executes = !dryRun && !check;
+        if (prune && executes) {
+            confirmation.require(
+                    common.cluster(),
+                    () -> "--prune removes the resources that the files do not list; --dry-run shows which ones");
+        }
+        try (AdminClient admin = common.admin()) {
+            Plan plan = plan(admin, desired);
+            List<Change> changes = plan.steps().stream()
+                    .flatMap(step -> step.changes().stream())
+                    .toList();
+            if (executes) {
+                execute(plan, changes);
+            } else {
+                changes.forEach(this::print);
+            }
+            report(plan, changes, executes ? changes.size() : 0);
+            boolean differs = !plan.kept().isEmpty() || (check && !changes.isEmpty());
+            return differs && (executes || check) ? CliExitCodes.PARTIAL : CliExitCodes.OK;
+        }
+    }
+
+    private Plan plan(AdminClient admin, DesiredConfig desired) {
+        BrokerGroupFanOut each = new BrokerGroupFanOut(common::note);
+        ClusterState cluster = new ClusterState(admin, each);
+        ChangeRunner runner = new ChangeRunner(admin, common::note);
+        var caller = new DescribeCurrentUser().run(admin, each).caller();
+        Plan plan = new Plan(desired, cluster, new Plan.Options(prune, check, force), caller);
+        if (ConfigSchema.needsClusterSettings(desired.sectionKeys())) {
+            new ClusterSettingsPlanner(admin, common, plan).addStep();
+        }
+        if (desired.has(ConfigSchema.TOPICS)) {
+            new TopicPlanner(admin, cluster, runner, plan).addSteps();
+        }
+        if (desired.has(ConfigSchema.GROUPS)) {
+            new GroupPlanner(admin, cluster, runner, plan).addSteps();
+        }
+        plan.validate();
+        return plan;
+    }
+
+    /** Runs the steps in order, and stops at the first failure. */
+    private void execute(Plan plan, List<Change> changes) {
+        int applied = 0;
+        for (Plan.Step step : plan.steps()) {
+            try {
+                step.action().run();
+            } catch (RuntimeException e) {
+                CommandFailure failure = CommandFailure.from(e, common.access());
+                if (!common.output().isTable()) {
+                    report(plan, changes, applied);
+                }
+                Change failed = step.changes().get(0);
+                throw new CommandFailure(
+                        applied == 0 ? failure.exitCode() : CliExitCodes.PARTIAL,
+                        "stopped after " + applied + " of " + TextFormatting.count(changes.size(), "change") + ", at "
+                                + failed.section().describe(failed.name()) + ": " + failure.getMessage()
+                                + ". Fix the cause, then run the command again to make the remaining changes");
+            }
+            step.changes().forEach(this::print);
+            applied += step.changes().size();
+        }
+    }
+
+    /** Prints a change as a line of text. The other output formats list all changes in the final report. */
+    private void print(Change change) {
+        if (common.output().isTable()) {
+            common.showText(KIND, change.json(), change.text());
+        }
+    }
+
+    /** Prints the result, given that the first {@code applied} changes were made. */
+    private void report(Plan plan, List<Change> changes, int applied) {
+        ObjectNode body = JsonDocuments.object();
+        ArrayNode items = body.putArray("changes");
+        for (int i = 0; i < changes.size(); i++) {
+            items.add(changes.get(i).json().put("applied", i < applied));
+        }
+        ArrayNode kept = body.put("unlisted", plan.unlisted()).putArray("kept");
+        for (Plan.Kept resource : plan.kept()) {
+            kept.addObject()
+                    .put("resource", resource.section().noun())
+                    .put("name", resource.name())
+                    .put("reason", resource.reason());
+            common.note("warning: --prune keeps " + resource.section().describe(resource.name()) + ", because "
+                    + resource.reason());
+        }
+        String summary = changes.isEmpty()
+                ? "no changes"
+                : TextFormatting.count(changes.size(), "change") + (applied > 0 ? " applied" : " to apply");
+        String unlisted = plan.unlisted() == 0
+                ? ""
+                : "; " + TextFormatting.count(plan.unlisted(), "unlisted resource") + " left unchanged";
+        common.showText(KIND, body, summary + unlisted);
+    }
+}

@@ -1,0 +1,87 @@
+package io.argosy.cli.config;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.JsonDocuments;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A planned change to one resource, as it is shown to the user. */
+record Change(Action action, Section<?, ?> section, String name, List<Difference> differences) {
+
+    enum Action {
+        CREATE("+"),
+        ALTER("~"),
+        DELETE("-");
+
+        private final String symbol;
+
+        Action(String symbol) {
+            this.symbol = symbol;
+        }
+    }
+
+    /** The old and the new value of one setting. The old value is empty if the setting is unset. */
+    record Difference(String setting, Optional<JsonNode> from, JsonNode to) {
+
+        private String text(Action action) {
+            if (action == Action.CREATE) {
+                return setting + " " + text(to);
+            }
+            if (setting.startsWith("permissions") && from.isPresent()) {
+                // These lists can be long, so show only the permissions that are granted or revoked.
+                return Stream.concat(
+                                missing(to, from.get()).map(item -> "grant " + item),
+                                missing(from.get(), to).map(item -> "revoke " + item))
+                        .collect(Collectors.joining(", ", setting + " [", "]"));
+            }
+            return setting + " " + from.map(Difference::text).orElse("unset") + " -> " + text(to);
+        }
+
+        private static String text(JsonNode value) {
+            return value.isArray() ? items(value).toString() : value.asText();
+        }
+
+        private static Stream<String> missing(JsonNode list, JsonNode in) {
+            List<String> present = items(in);
+            return items(list).stream().filter(item -> !present.contains(item));
+        }
+
+        private static List<String> items(JsonNode list) {
+            List<String> items = new ArrayList<>();
+            list.forEach(item -> items.add(item.asText()));
+            return items;
+        }
+    }
+
+    static Change deletion(Section<?, ?> section, String name) {
+        return new Change(Action.DELETE, section, name, List.of());
+    }
+
+    /** Returns one line, such as {@code ~ topic orders: queues 8 -> 16}. */
+    String text() {
+        String settings = differences.stream().map(each -> each.text(action)).collect(Collectors.joining(", "));
+        return action.symbol + " " + section.describe(name) + (settings.isEmpty() ? "" : ": " + settings);
+    }
+
+    ObjectNode json() {
+        ObjectNode json = JsonDocuments.object()
+                .put("action", action.name().toLowerCase(Locale.ROOT))
+                .put("resource", section.noun())
+                .put("name", name);
+        ArrayNode settings = json.putArray("settings");
+        for (Difference difference : differences) {
+            ObjectNode setting = settings.addObject().put("name", difference.setting);
+            setting.set(
+                    "from",
+                    difference.from.filter(any -> action == Action.ALTER).orElse(null));
+            setting.set("to", difference.to);
+        }
+        return json;
+    }
+}

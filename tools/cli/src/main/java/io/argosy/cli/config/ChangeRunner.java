@@ -1,0 +1,34 @@
+package io.argosy.cli.config;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.ClusterChange;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Runs changes of the admin library, and turns a change that some broker group missed into a failure. */
+record ChangeRunner(AdminClient admin, Consumer<String> notes) {
+
+    void note(String text) {
+        notes.accept(text);
+    }
+
+    /**
+     * Applies a change and shows its notes.
+     *
+     * @param brokerGroups the names of the broker groups to change; empty for all
+     */
+    void apply(ClusterChange change, List<String> brokerGroups) {
+        run(brokerGroups, each -> change.apply(admin, each).notes().forEach(notes));
+    }
+
+    void run(List<String> brokerGroups, Consumer<BrokerGroupFanOut> requests) {
+        BrokerGroupFanOut each = new BrokerGroupFanOut(notes, brokerGroups);
+        requests.accept(each);
+        if (each.exitCode() != CliExitCodes.OK) {
+            throw new CommandFailure(each.exitCode(), "only some broker groups made the change");
+        }
+    }
+}

@@ -1,0 +1,255 @@
+package io.argosy.cli.config;
+
+import static io.argosy.cli.config.ConfigSchema.CLUSTER;
+import static io.argosy.cli.config.ConfigSchema.DISABLED;
+import static io.argosy.cli.config.ConfigSchema.NAMESPACES;
+import static io.argosy.cli.config.ConfigSchema.SECRET_FROM;
+import static io.argosy.cli.config.ConfigSchema.USERS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.FileErrorText;
+import io.argosy.admin.query.AccessControlMode;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.cli.config.ConfigSchema.NamespaceEntry;
+import io.argosy.cli.config.ConfigSchema.UserEntry;
+import io.argosy.cli.config.DesiredConfig.Resource;
+import io.argosy.cli.connection.ClusterConnectionOptions;
+import io.argosy.cli.users.AccessControlCommands;
+import io.argosy.cli.users.ClusterSettingsEditor;
+import io.argosy.cli.users.NamespaceCommand;
+import io.argosy.cli.users.UserCommand;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.ClusterSettingsValidator;
+import io.argosy.wire.access.UserSecretCipher;
+import io.argosy.wire.access.UserSecretFile;
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Plans the changes to the access mode, the namespaces and the users. All three are stored in the cluster-wide
+ * settings, so their changes form one atomic step.
+ */
+final class ClusterSettingsPlanner {
+
+    private final AdminClient admin;
+    private final ClusterConnectionOptions common;
+    private final Plan plan;
+    private final ClusterSettingsEditor editor;
+    private final ClusterSettings before;
+
+    private final List<Change> changes = new ArrayList<>();
+    private final List<String> usersToDisable = new ArrayList<>();
+    private final List<String> namespacesToDelete = new ArrayList<>();
+
+    /** The secrets to store, by user name. */
+    private final Map<String, byte[]> secrets = new HashMap<>();
+
+    ClusterSettingsPlanner(AdminClient admin, ClusterConnectionOptions common, Plan plan) {
+        this.admin = admin;
+        this.common = common;
+        this.plan = plan;
+        this.editor = new ClusterSettingsEditor(admin, common::note);
+        editor.requireAll();
+        this.before = editor.read();
+    }
+
+    void addStep() {
+        ClusterSettings.Builder current = before.toBuilder();
+        plan.desired()
+                .resources(CLUSTER)
+                .values()
+                .forEach(wanted -> plan.change(CLUSTER, wanted, true, current, wanted.changedFrom(current))
+                        .ifPresent(changes::add));
+        planNamespaces(current);
+        planUsers(current);
+        if (changes.isEmpty()) {
+            return;
+        }
+        if (!plan.options().checkOnly()) {
+            validate(edit(before.toBuilder()).build());
+        }
+        plan.add(changes, this::execute);
+    }
+
+    private void planNamespaces(ClusterSettings.Builder current) {
+        plan.desired().resources(NAMESPACES).forEach((name, wanted) -> {
+            boolean exists = current.getNamespacesList().contains(name);
+            NamespaceEntry entry = new NamespaceEntry(current, name);
+            plan.change(NAMESPACES, wanted, exists, entry, wanted.changedFrom(entry))
+                    .ifPresent(changes::add);
+            if (!exists && protectsClients()) {
+                plan.usedBy(client -> client.getNamespace().equals(name) && !NamespaceCommand.hasFullNames(client))
+                        .ifPresent(use -> plan.reject(wanted.location() + ": namespace " + name + ": " + use
+                                + ". That client would switch to other topics, and its unread messages would stay in"
+                                + " the old topics. Stop the clients of the namespace, or add --force"));
+            }
+        });
+        namespacesToDelete.addAll(plan.toPrune(
+                NAMESPACES,
+                before.getNamespacesList(),
+                name -> plan.usedBy(client -> client.getNamespace().equals(name))));
+        namespacesToDelete.forEach(name -> changes.add(Change.deletion(NAMESPACES, name)));
+    }
+
+    private void planUsers(ClusterSettings.Builder current) {
+        Map<String, User.Builder> users = usersByName(current);
+        plan.desired().resources(USERS).forEach((name, wanted) -> {
+            UserEntry entry = new UserEntry(
+                    current, users.getOrDefault(name, User.newBuilder().setName(name)));
+            boolean hasSecret = entry.user().getSecretsCount() > 0;
+            var changed = new ArrayList<>(wanted.changedFrom(entry));
+            if (hasSecret) {
+                wanted.get(SECRET_FROM).ifPresent(changed::remove);
+            }
+            plan.change(USERS, wanted, users.containsKey(name), entry, changed).ifPresent(changes::add);
+            if (!plan.options().checkOnly()) {
+                planSecret(wanted, entry.user(), users.containsKey(name));
+            }
+            if (entry.user().getDisabled() && wanted.get(DISABLED).isEmpty()) {
+                common.note("note: user " + name + " stays disabled; set 'disabled: false' to enable the user");
+            }
+        });
+        List<String> enabled = before.getUsersList().stream()
+                .filter(user -> !user.getDisabled())
+                .map(User::getName)
+                .toList();
+        usersToDisable.addAll(plan.toPrune(
+                USERS,
+                enabled,
+                name -> Optional.of("this command runs as that user").filter(any -> name.equals(plan.callerName()))));
+        var disabling = new Change.Difference(DISABLED.name(), Optional.of(BooleanNode.FALSE), BooleanNode.TRUE);
+        usersToDisable.forEach(name -> changes.add(new Change(Change.Action.ALTER, USERS, name, List.of(disabling))));
+    }
+
+    /** Reads the secret for a user who has none. An existing secret is never replaced, because clients use it. */
+    private void planSecret(Resource<UserEntry, UserEntry> wanted, User.Builder user, boolean exists) {
+        String name = wanted.name();
+        var from = wanted.get(SECRET_FROM);
+        if (from.isEmpty()) {
+            if (!exists) {
+                common.note("note: the new user " + name + " has no secret; generate one with 'argosy user secret "
+                        + name + "'");
+            }
+            return;
+        }
+        String subject = from.get().location() + ": user " + name + ": " + SECRET_FROM.name() + ": ";
+        try {
+            Path file = wanted.directory().resolve(from.get().value());
+            String secret = UserSecretFile.read(file);
+            if (user.getSecretsCount() > 0) {
+                warnIfDifferent(user, secret, file);
+            } else if (secret.isEmpty()) {
+                plan.reject(subject + file + " is empty");
+            } else {
+                UserCommand.weakSecretWarning(secret)
+                        .ifPresent(warning -> common.note(warning + " (user " + name + ")"));
+                secrets.put(name, secret.getBytes(UTF_8));
+            }
+        } catch (IOException | InvalidPathException e) {
+            // The file is needed only once, so later runs may be on machines that do not have it.
+            if (user.getSecretsCount() == 0) {
+                plan.reject(subject + "cannot read " + from.get().value() + ": "
+                        + (e instanceof IOException failure ? FileErrorText.of(failure) : e.getMessage()));
+            }
+        }
+    }
+
+    /** Only the holder of the cluster secret can decrypt the stored secrets for this comparison. */
+    private void warnIfDifferent(User.Builder user, String secret, Path file) {
+        Optional<UserSecretCipher> cipher =
+                admin.hasSecret() ? UserSecretCipher.of(before, admin.secret()) : Optional.empty();
+        if (cipher.isPresent()
+                && user.getSecretsList().stream()
+                        .flatMap(encrypted -> cipher.get().decrypt(encrypted).stream())
+                        .noneMatch(stored -> MessageDigest.isEqual(stored, secret.getBytes(UTF_8)))) {
+            common.note("warning: user " + user.getName() + " keeps a secret that differs from " + file
+                    + "; rotate it with 'argosy user secret " + user.getName() + " --secret-from FILE'");
+        }
+    }
+
+    private void validate(ClusterSettings after) {
+        ClusterSettingsValidator.problem(after).ifPresent(plan::reject);
+        if (ClusterSettingsValidator.addsTenantLimits(before, after)) {
+            plan.requireLevel("a user's topics, groups or remoting-admin setting", Feature.TENANT_LIMITS.level());
+        }
+        if (after.getUsersList().stream()
+                .anyMatch(user ->
+                        user.getName().equals(plan.callerName()) && (user.getDisabled() || !user.getSuperuser()))) {
+            plan.reject("the file disables user " + plan.callerName() + " or removes its superuser status, but this"
+                    + " command runs as that user. Run it as another superuser, or with the cluster secret");
+        }
+        if (after.getAccess() == AccessMode.ACCESS_MODE_ON && protectsClients()) {
+            try {
+                AccessControlCommands.requireNothingMissing(admin, common, AccessControlMode.of(before), "--force");
+            } catch (CommandFailure e) {
+                if (!e.isRejected()) {
+                    throw e;
+                }
+                plan.reject("cluster: access: " + e.getMessage());
+            }
+        }
+    }
+
+    private boolean protectsClients() {
+        return !plan.options().force() && !plan.options().checkOnly();
+    }
+
+    private void execute() {
+        editor.change(draft -> {
+            for (User.Builder user : edit(draft.settings).getUsersBuilderList()) {
+                byte[] secret = secrets.get(user.getName());
+                if (secret != null && user.getSecretsCount() == 0) {
+                    user.addSecrets(draft.seal(secret));
+                }
+            }
+        });
+    }
+
+    /** Makes all changes except storing secrets. The settings may be newer than those that the plan was based on. */
+    private ClusterSettings.Builder edit(ClusterSettings.Builder settings) {
+        plan.desired().resources(CLUSTER).values().forEach(wanted -> update(wanted, settings));
+
+        List<String> namespaces = new ArrayList<>(settings.getNamespacesList());
+        namespaces.removeAll(namespacesToDelete);
+        settings.clearNamespaces().addAllNamespaces(namespaces);
+        plan.desired().resources(NAMESPACES).forEach((name, wanted) -> {
+            if (!namespaces.contains(name)) {
+                settings.addNamespaces(name);
+            }
+            update(wanted, new NamespaceEntry(settings, name));
+        });
+
+        Map<String, User.Builder> users = usersByName(settings);
+        plan.desired().resources(USERS).forEach((name, wanted) -> {
+            User.Builder user = users.computeIfAbsent(
+                    name, key -> settings.addUsersBuilder().setName(key));
+            update(wanted, new UserEntry(settings, user));
+        });
+        for (String name : usersToDisable) {
+            Optional.ofNullable(users.get(name)).ifPresent(user -> user.setDisabled(true));
+        }
+        return settings;
+    }
+
+    private static <T> void update(Resource<T, T> wanted, T target) {
+        wanted.changedFrom(target).forEach(value -> value.setIn(target));
+    }
+
+    private static Map<String, User.Builder> usersByName(ClusterSettings.Builder settings) {
+        Map<String, User.Builder> users = new HashMap<>();
+        settings.getUsersBuilderList().forEach(user -> users.put(user.getName(), user));
+        return users;
+    }
+}

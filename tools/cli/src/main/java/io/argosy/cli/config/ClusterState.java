@@ -1,0 +1,170 @@
+package io.argosy.cli.config;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.BrokerGroupFanOut.GroupResult;
+import io.argosy.admin.CommandFailure;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.client.internal.admin.BrokerGroupAdmin;
+import io.argosy.client.internal.admin.SettingsRequestBuilder;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicPermission;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v1.WhenFull;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the current configuration of a cluster. Every method fails unless all broker groups respond and have a leader,
+ * because the resources of a missing broker group would appear not to exist.
+ */
+final class ClusterState {
+
+    /** A topic in each broker group that hosts it, by broker group name. */
+    record TopicState(SortedMap<String, TopicInfo> places) {
+
+        /** A topic that does not exist. Its settings are the defaults that no broker configuration can change. */
+        static final TopicState ABSENT = new TopicState(new TreeMap<>());
+
+        private static final TopicInfo DEFAULTS = TopicInfo.newBuilder()
+                .setType(TopicType.TOPIC_TYPE_NORMAL)
+                .setWhenFull(WhenFull.WHEN_FULL_DELETE_OLDEST)
+                .setPermission(TopicPermission.TOPIC_PERMISSION_READ_WRITE)
+                .build();
+
+        boolean exists() {
+            return !places.isEmpty();
+        }
+
+        List<String> hosts() {
+            return List.copyOf(places.keySet());
+        }
+
+        int queues() {
+            return places.values().stream().mapToInt(TopicInfo::getQueueCount).sum();
+        }
+
+        /** Returns the newest settings, to which all broker groups converge. */
+        TopicInfo settings() {
+            return exists()
+                    ? DEFAULTS.toBuilder()
+                            .mergeFrom(SettingsRequestBuilder.among(places.values()))
+                            .build()
+                    : DEFAULTS;
+        }
+    }
+
+    private final AdminClient admin;
+    private final BrokerGroupFanOut each;
+    private final List<Group> brokerGroups;
+    private @Nullable List<ClientInfo> clients;
+
+    ClusterState(AdminClient admin, BrokerGroupFanOut each) {
+        this.admin = admin;
+        this.each = each;
+        this.brokerGroups = admin.groups();
+    }
+
+    List<Group> brokerGroups() {
+        return brokerGroups;
+    }
+
+    List<Group> brokerGroups(List<String> names) {
+        return brokerGroups.stream()
+                .filter(group -> names.contains(group.name()))
+                .toList();
+    }
+
+    /** Returns the lowest feature level of the broker groups. */
+    int featureLevel() {
+        return askAll(where -> admin.describe(where).getFeatureLevelInForce()).stream()
+                .mapToInt(GroupResult::answer)
+                .min()
+                .orElseThrow();
+    }
+
+    /** Returns all topics by name, including the dead-letter and retry topics. */
+    SortedMap<String, TopicState> topics() {
+        SortedMap<String, TopicState> topics = new TreeMap<>();
+        for (GroupResult<List<TopicInfo>> part : askAll(where -> admin.at(where).topics())) {
+            for (TopicInfo topic : part.answer()) {
+                topics.computeIfAbsent(topic.getName(), name -> new TopicState(new TreeMap<>()))
+                        .places()
+                        .put(part.group().name(), topic);
+            }
+        }
+        return topics;
+    }
+
+    TopicState topic(String name) {
+        SortedMap<String, TopicInfo> places = new TreeMap<>();
+        askAll(where -> CommandFailure.unlessMissing(
+                        () -> admin.at(where).describeTopic(name, false).getTopic()))
+                .forEach(part ->
+                        part.answer().ifPresent(topic -> places.put(part.group().name(), topic)));
+        return new TopicState(places);
+    }
+
+    /** Returns the names of the consumer groups, except those that the brokers and tools use internally. */
+    SortedSet<String> groupNames() {
+        SortedSet<String> names = new TreeSet<>();
+        askAll(where -> admin.at(where).groups("", false))
+                .forEach(part -> part.answer().forEach(group -> names.add(group.name())));
+        names.removeIf(ClusterState::isInternalGroup);
+        return names;
+    }
+
+    static boolean isInternalGroup(String name) {
+        return name.startsWith(ResourceNames.REDRIVE_PREFIX) || ResourceNames.isToolGroup(name);
+    }
+
+    /** Returns the newest explicit settings of the selected consumer groups. Each group costs one request. */
+    SortedMap<String, ConfigureGroupRequest> groups(Predicate<String> selected) {
+        BinaryOperator<ConfigureGroupRequest> newer =
+                BinaryOperator.maxBy(Comparator.comparingLong(ConfigureGroupRequest::getChangedMillis));
+        SortedMap<String, ConfigureGroupRequest> groups = new TreeMap<>();
+        askAll(where -> groupsAt(admin.at(where), selected))
+                .forEach(part -> part.answer().forEach((name, settings) -> groups.merge(name, settings, newer)));
+        return groups;
+    }
+
+    private static SortedMap<String, ConfigureGroupRequest> groupsAt(
+            BrokerGroupAdmin broker, Predicate<String> selected) {
+        SortedMap<String, ConfigureGroupRequest> groups = new TreeMap<>();
+        broker.groups("", false).stream()
+                .map(BrokerGroupAdmin.ListedGroup::name)
+                .filter(selected)
+                .forEach(name -> CommandFailure.unlessMissing(() -> broker.describeGroup(name))
+                        .ifPresent(group -> groups.put(name, group.getSettings().getOwn())));
+        return groups;
+    }
+
+    /** Returns the connected clients, as of the first call. */
+    List<ClientInfo> clients() {
+        if (clients == null) {
+            clients = askAll(where -> admin.at(where).connectedClients("")).stream()
+                    .flatMap(part -> part.answer().stream())
+                    .toList();
+        }
+        return clients;
+    }
+
+    private <T> List<GroupResult<T>> askAll(Function<Group, T> request) {
+        List<GroupResult<T>> parts = each.ask(admin, brokerGroups, request);
+        each.requireAll(
+                "this command needs the configuration of every broker group",
+                "or restart the name servers if the broker group is permanently gone");
+        return parts;
+    }
+}

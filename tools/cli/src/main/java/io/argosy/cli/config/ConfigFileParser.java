@@ -1,0 +1,267 @@
+package io.argosy.cli.config;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.config.DesiredConfig.Resource;
+import io.argosy.server.config.ConfigException;
+import io.argosy.server.config.YamlFile;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+
+/**
+ * Parses and validates configuration files. Every scalar is read as the text that was written, so that names such as
+ * {@code no}, {@code 007} and {@code 1e3} do not become booleans or numbers.
+ */
+final class ConfigFileParser {
+
+    private static final String MERGE_KEY = "<<";
+
+    /** The prefix of top-level keys that are ignored, so that they can hold YAML anchors. */
+    private static final String EXTENSION_PREFIX = "x-";
+
+    /** Ends the expansion of a mapping that merges itself. */
+    private static final int MERGE_DEPTH_MAX = 16;
+
+    /** Bounds the work and memory for a file in which aliases multiply. */
+    private static final int ENTRIES_MAX = 2_000_000;
+
+    private final ConfigFile file;
+    private final boolean prune;
+    private final DesiredConfig config;
+    private final Problems problems;
+    private int entries;
+
+    private ConfigFileParser(ConfigFile file, boolean prune, DesiredConfig config, Problems problems) {
+        this.file = file;
+        this.prune = prune;
+        this.config = config;
+        this.problems = problems;
+    }
+
+    /**
+     * Combines all documents of all files, or fails with a list of their errors.
+     *
+     * @param prune whether unlisted resources will be removed, in which case each file must be visibly complete
+     */
+    static DesiredConfig parse(List<ConfigFile> files, boolean prune) {
+        DesiredConfig config = new DesiredConfig();
+        Problems problems = new Problems(CliExitCodes.USAGE);
+        for (ConfigFile file : files) {
+            try {
+                new ConfigFileParser(file, prune, config, problems).parseFile();
+            } catch (ConfigException e) {
+                e.problems().forEach(problems::add);
+            }
+        }
+        problems.throwIfAny();
+        return config;
+    }
+
+    private void parseFile() {
+        // The YAML library rejects a document that follows "..." without "---", as in concatenated files.
+        String text = file.text().replaceAll("(?m)^\\.\\.\\.(?=\\s)(?!\\s*%)", "---");
+        List<Node> documents = YamlFile.documents(file.label(), text, ConfigFile.BYTES_MAX).stream()
+                .filter(document -> !isNull(document))
+                .toList();
+        if (documents.isEmpty()) {
+            problems.add(file.label() + ":1: the file is empty; its sections can be " + sectionKeys());
+            return;
+        }
+        documents.forEach(this::parseDocument);
+        // A file that was cut off between two lines is valid YAML. JSON needs no marker, because it ends with a brace.
+        boolean isJson = documents.get(documents.size() - 1) instanceof MappingNode last
+                && last.getFlowStyle() == FlowStyle.FLOW;
+        if (prune && !isJson && !file.hasEndMarker()) {
+            problems.add(file.label() + ":" + file.text().lines().count()
+                    + ": the file may be truncated, because its last line is not '...'. With --prune, a missing part"
+                    + " would be deleted from the cluster. If the file is complete, add that line");
+        }
+    }
+
+    private void parseDocument(Node document) {
+        entries(document, "the sections " + sectionKeys()).forEach((key, entry) -> {
+            Optional<Section<?, ?>> section = ConfigSchema.SECTIONS.stream()
+                    .filter(each -> each.key().equals(key))
+                    .findFirst();
+            if (section.isPresent()) {
+                parseSection(section.get(), entry);
+            } else if (key.equals("kind") || key.equals("version")) {
+                String expected = key.equals("kind") ? ConfigSchema.KIND : "1";
+                if (!(entry.getValueNode() instanceof ScalarNode value
+                        && value.getValue().equals(expected))) {
+                    problem(entry.getKeyNode(), key + " must be " + expected + ", or be omitted");
+                }
+            } else if (!key.startsWith(EXTENSION_PREFIX)) {
+                problem(entry.getKeyNode(), "unknown section '" + key + "'; the sections are " + sectionKeys());
+            }
+        });
+    }
+
+    private <S, B> void parseSection(Section<S, B> section, NodeTuple entry) {
+        Node body = entry.getValueNode();
+        config.open(section);
+        if (section.key().equals(ConfigSchema.CLUSTER.key())) {
+            add(section, "", entry.getKeyNode(), values(section, "", body));
+        } else if (isNull(body) && prune) {
+            problem(
+                    entry.getKeyNode(),
+                    "section " + section.key() + " is empty, so --prune would remove every " + section.noun()
+                            + ". If you intend that, write '" + section.key() + ": {}'");
+        } else if (body instanceof SequenceNode names) {
+            for (Node item : names.getValue()) {
+                if (item instanceof ScalarNode name) {
+                    add(section, name.getValue(), item, List.of());
+                } else {
+                    problem(
+                            item,
+                            "write each " + section.noun() + " as 'NAME:' without a dash, and its settings below");
+                }
+            }
+        } else {
+            entries(body, "'NAME:' for each " + section.noun())
+                    .forEach((name, resource) ->
+                            add(section, name, resource.getKeyNode(), values(section, name, resource.getValueNode())));
+        }
+    }
+
+    private <S, B> void add(Section<S, B> section, String name, Node at, List<Setting.Value<S, B, ?>> values) {
+        section.nameProblem().apply(name).ifPresent(problem -> problem(at, problem));
+        Resource<S, B> first =
+                config.open(section).putIfAbsent(name, new Resource<>(name, location(at), file.directory(), values));
+        if (first != null) {
+            problem(at, section.describe(name) + " is already listed at " + first.location());
+        }
+    }
+
+    private <S, B> List<Setting.Value<S, B, ?>> values(Section<S, B> section, String name, Node body) {
+        List<Setting.Value<S, B, ?>> values = new ArrayList<>();
+        entries(body, "the settings of " + section.describe(name) + " as 'key: value' lines")
+                .forEach((key, entry) -> {
+                    Optional<Setting<S, B, ?>> setting = section.settings().stream()
+                            .filter(each -> each.name().equals(key))
+                            .findFirst();
+                    if (setting.isEmpty()) {
+                        problem(entry.getKeyNode(), section.describe(name) + ": " + unknownSetting(section, key));
+                        return;
+                    }
+                    try {
+                        List<String> items =
+                                items(entry.getValueNode(), setting.get().type());
+                        values.add(setting.get().parse(items, location(entry.getKeyNode())));
+                    } catch (IllegalArgumentException e) {
+                        problem(entry.getKeyNode(), section.describe(name) + ": " + key + ": " + e.getMessage());
+                    }
+                });
+        return values;
+    }
+
+    private static String unknownSetting(Section<?, ?> section, String key) {
+        String known = section.settings().stream().map(Setting::name).collect(Collectors.joining(", "));
+        return "unknown setting '" + key + "'; "
+                + (known.isEmpty() ? "a " + section.noun() + " has no settings" : "the settings are " + known);
+    }
+
+    private List<String> items(Node value, ValueType<?> type) {
+        if (isNull(value)) {
+            throw new IllegalArgumentException("the value is missing; give a value"
+                    + (type.isList() ? " ([] for an empty list)" : "") + ", or remove the line");
+        }
+        List<Node> nodes = type.isList() && value instanceof SequenceNode list ? list.getValue() : List.of(value);
+        count(nodes.size(), value);
+        List<String> items = new ArrayList<>();
+        for (Node node : nodes) {
+            if (!(node instanceof ScalarNode scalar)) {
+                throw new IllegalArgumentException(
+                        type.isList()
+                                ? "expected a list of plain values; a colon within a value must not be followed by a space"
+                                : "expected a single value, not a list or a mapping");
+            }
+            if (!scalar.getTag().getValue().startsWith(Tag.PREFIX)) {
+                throw new IllegalArgumentException("YAML tags and variables are not supported");
+            }
+            items.add(scalar.getValue().strip());
+        }
+        return items;
+    }
+
+    /**
+     * Returns the entries of a mapping by key, including those that it merges with {@code <<}. A missing value counts
+     * as an empty mapping.
+     *
+     * @param expected describes the contents, for the error if the node is not a mapping
+     */
+    private Map<String, NodeTuple> entries(Node node, String expected) {
+        Map<String, NodeTuple> all = new LinkedHashMap<>();
+        if (!isNull(node)) {
+            collect(node, expected, all, 0);
+        }
+        return all;
+    }
+
+    private void collect(Node node, String expected, Map<String, NodeTuple> all, int depth) {
+        if (!(node instanceof MappingNode mapping)) {
+            problem(node, "expected " + expected + "; check the indentation, and the space after each colon");
+            return;
+        }
+        if (depth > MERGE_DEPTH_MAX) {
+            throw new ConfigException(List.of(location(node)
+                    + ": the mapping merges itself, or merges are nested more than " + MERGE_DEPTH_MAX + " deep"));
+        }
+        count(1 + mapping.getValue().size(), node);
+        Map<String, NodeTuple> own = new LinkedHashMap<>();
+        for (NodeTuple entry : mapping.getValue()) {
+            if (!(entry.getKeyNode() instanceof ScalarNode key)) {
+                problem(entry.getKeyNode(), "a key must be plain text");
+                continue;
+            }
+            NodeTuple first = own.putIfAbsent(key.getValue(), entry);
+            if (first != null) {
+                problem(key, "key '" + key.getValue() + "' was already set at " + location(first.getKeyNode()));
+            }
+        }
+        NodeTuple merge = own.remove(MERGE_KEY);
+        own.forEach(all::putIfAbsent);
+        if (merge != null) {
+            Node sources = merge.getValueNode();
+            for (Node source : sources instanceof SequenceNode list ? list.getValue() : List.of(sources)) {
+                collect(source, "a mapping to merge, such as *defaults", all, depth + 1);
+            }
+        }
+    }
+
+    private void count(int added, Node at) {
+        entries += added;
+        if (entries > ENTRIES_MAX) {
+            throw new ConfigException(List.of(
+                    location(at) + ": the file has more than " + ENTRIES_MAX + " entries after aliases are expanded"));
+        }
+    }
+
+    private static boolean isNull(Node node) {
+        return node instanceof ScalarNode scalar
+                && (scalar.getTag().equals(Tag.NULL)
+                        || (scalar.isPlain() && scalar.getValue().matches("~?")));
+    }
+
+    private static String sectionKeys() {
+        return String.join(", ", ConfigSchema.KEYS);
+    }
+
+    private void problem(Node at, String text) {
+        problems.add(location(at) + ": " + text);
+    }
+
+    private String location(Node node) {
+        return YamlFile.location(file.label(), node.getStartMark());
+    }
+}

@@ -1,0 +1,265 @@
+package io.argosy.cli.config;
+
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.cli.config.ClusterState.TopicState;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.IfAllFail;
+import io.argosy.proto.v1.TopicPermission;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v1.User;
+import io.argosy.proto.v1.WhenFull;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessTable;
+import io.argosy.wire.access.ClusterSettingsValidator;
+import io.argosy.wire.access.Quota;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.name.ResourceNames;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The sections and settings of a configuration file. To add a setting, add one entry to the list of its section, and a
+ * row to {@code docs/reference/cluster-config-file.md}.
+ */
+final class ConfigSchema {
+
+    /** The {@code kind} of an export in JSON. */
+    static final String KIND = "ClusterConfig";
+
+    /** A user within the cluster-wide settings, which also hold the user's permissions. */
+    record UserEntry(ClusterSettings.Builder settings, User.Builder user) {}
+
+    /** An isolated namespace within the cluster-wide settings. */
+    record NamespaceEntry(ClusterSettings.Builder settings, String name) {}
+
+    static final Setting<ClusterSettings.Builder, ClusterSettings.Builder, AccessMode> ACCESS = Setting.of(
+            "access",
+            ValueType.choice(AccessMode.class, "ACCESS_MODE_"),
+            ClusterSettings.Builder::getAccess,
+            (settings, mode) -> settings.setAccess(mode)
+                    .setSignaturesEnd(settings.getSignaturesEnd() || mode != AccessMode.ACCESS_MODE_OFF));
+
+    /** The only section without resource names: its settings are directly below its key. */
+    static final Section<ClusterSettings.Builder, ClusterSettings.Builder> CLUSTER = new Section<>(
+            "cluster",
+            "cluster",
+            name -> Optional.empty(),
+            List.of(
+                    ACCESS,
+                    Setting.of(
+                            "permissions-for-all",
+                            ValueType.PERMISSIONS,
+                            settings -> permissions(settings, AccessTable.EVERYONE),
+                            (settings, wanted) -> setPermissions(settings, AccessTable.EVERYONE, wanted))));
+
+    static final Section<NamespaceEntry, NamespaceEntry> NAMESPACES =
+            new Section<>("namespaces", "namespace", Namespaces::nameProblem, List.of());
+
+    static final Setting<TopicState, AlterTopicRequest.Builder, Integer> QUEUES = Setting.optional(
+            "queues",
+            ValueType.count(TopicLimits.QUEUES_MIN, Integer.MAX_VALUE),
+            topic -> Optional.of(topic.queues()).filter(count -> count > 0),
+            AlterTopicRequest.Builder::setQueueCount);
+
+    /** Has no setter, because {@link TopicPlanner} places topics with other requests. */
+    static final Setting<TopicState, AlterTopicRequest.Builder, List<String>> BROKER_GROUP = Setting.optional(
+            "broker-group",
+            ValueType.NAMES,
+            topic -> Optional.of(topic.hosts()).filter(hosts -> !hosts.isEmpty()),
+            (request, hosts) -> {});
+
+    /** The number of broker groups. Has no setter, like {@link #BROKER_GROUP}. */
+    static final Setting<TopicState, AlterTopicRequest.Builder, Integer> BROKER_GROUP_COUNT = Setting.optional(
+            "groups",
+            ValueType.count(1, Short.MAX_VALUE),
+            topic -> Optional.of(topic.hosts().size()).filter(count -> count > 0),
+            (request, count) -> {});
+
+    static final Setting<TopicState, AlterTopicRequest.Builder, TopicType> TYPE = Setting.of(
+            "type",
+            ValueType.choice(TopicType.class, "TOPIC_TYPE_"),
+            topic -> topic.settings().getType(),
+            AlterTopicRequest.Builder::setType);
+
+    static final Section<TopicState, AlterTopicRequest.Builder> TOPICS = new Section<>(
+            "topics",
+            "topic",
+            ResourceNames::topicProblem,
+            List.of(
+                    QUEUES,
+                    BROKER_GROUP,
+                    BROKER_GROUP_COUNT,
+                    TYPE,
+                    Setting.optional(
+                            "retention",
+                            ValueType.duration(TopicLimits.RETENTION_MIN, TopicLimits.RETENTION_MAX),
+                            topic -> unlessZero(topic.settings().getRetentionMillis()),
+                            AlterTopicRequest.Builder::setRetentionMillis),
+                    Setting.of(
+                            "when-full",
+                            ValueType.choice(WhenFull.class, "WHEN_FULL_"),
+                            topic -> topic.settings().getWhenFull(),
+                            AlterTopicRequest.Builder::setWhenFull),
+                    Setting.of(
+                            "permission",
+                            ValueType.choice(TopicPermission.class, "TOPIC_PERMISSION_"),
+                            topic -> topic.settings().getPermission(),
+                            AlterTopicRequest.Builder::setPermission)));
+
+    /** The state of a consumer group is the request that would reproduce its explicit settings. */
+    static final Section<ConfigureGroupRequest, ConfigureGroupRequest.Builder> GROUPS = new Section<>(
+            "groups",
+            "group",
+            ResourceNames::groupProblem,
+            List.of(
+                    Setting.of(
+                            "attempts",
+                            ValueType.countOrDefault(ConsumerGroupSettings.ATTEMPTS_MAX),
+                            ConfigureGroupRequest::getAttempts,
+                            ConfigureGroupRequest.Builder::setAttempts),
+                    Setting.of(
+                            "delays",
+                            ValueType.durationsOrDefault(
+                                    ConsumerGroupSettings.DELAYS_MAX, ConsumerGroupSettings.DELAY_MAX),
+                            ConfigSchema::delays,
+                            (request, millis) -> request.setDelays(
+                                    ConfigureGroupRequest.Delays.newBuilder().addAllMillis(millis))),
+                    Setting.optional(
+                            "from",
+                            ValueType.choice(Map.of("earliest", false, "latest", true)),
+                            group -> Optional.of(group.getStartsAtEnd()).filter(any -> group.hasStartsAtEnd()),
+                            ConfigureGroupRequest.Builder::setStartsAtEnd),
+                    Setting.of(
+                            "keep-filters",
+                            ValueType.durationOrDefault(Duration.ofMillis(1), ConsumerGroupSettings.KEEP_FILTERS_MAX),
+                            ConfigureGroupRequest::getKeepFiltersMillis,
+                            ConfigureGroupRequest.Builder::setKeepFiltersMillis),
+                    Setting.of(
+                            "if-all-fail",
+                            ValueType.choice(Map.of(
+                                    "wait", IfAllFail.IF_ALL_FAIL_WAIT,
+                                    "go-on", IfAllFail.IF_ALL_FAIL_GO_ON,
+                                    "default", IfAllFail.IF_ALL_FAIL_UNSPECIFIED)),
+                            ConfigureGroupRequest::getIfAllFail,
+                            ConfigureGroupRequest.Builder::setIfAllFail),
+                    Setting.since(
+                            Feature.ACK_TIMEOUT,
+                            Setting.of(
+                                    "ack-timeout",
+                                    ValueType.durationOrDefault(
+                                            ConsumerGroupSettings.ACK_TIMEOUT_MIN,
+                                            ConsumerGroupSettings.ACK_TIMEOUT_MAX),
+                                    ConfigureGroupRequest::getAckTimeoutMillis,
+                                    ConfigureGroupRequest.Builder::setAckTimeoutMillis))));
+
+    /** Is never exported, and has no setter, because {@link ClusterSettingsPlanner} reads and encrypts the secret. */
+    static final Setting<UserEntry, UserEntry, String> SECRET_FROM =
+            Setting.optional("secret-from", ValueType.TEXT, entry -> Optional.empty(), (entry, file) -> {});
+
+    static final Setting<UserEntry, UserEntry, Boolean> DISABLED = Setting.of(
+            "disabled",
+            ValueType.BOOLEAN,
+            entry -> entry.user.getDisabled(),
+            (entry, value) -> entry.user.setDisabled(value));
+
+    static final Section<UserEntry, UserEntry> USERS = new Section<>(
+            "users",
+            "user",
+            ClusterSettingsValidator::nameProblem,
+            Stream.<Stream<Setting<UserEntry, UserEntry, ?>>>of(
+                            Stream.of(
+                                    SECRET_FROM,
+                                    Setting.of(
+                                            "superuser",
+                                            ValueType.BOOLEAN,
+                                            entry -> entry.user.getSuperuser(),
+                                            (entry, value) -> entry.user.setSuperuser(value)),
+                                    DISABLED,
+                                    Setting.of(
+                                            "remoting-admin",
+                                            ValueType.BOOLEAN,
+                                            entry -> !entry.user.getRemotingAdminDisabled(),
+                                            (entry, value) -> entry.user.setRemotingAdminDisabled(!value)),
+                                    Setting.optional(
+                                            "certificates-since",
+                                            ValueType.TIME,
+                                            entry -> unlessZero(entry.user.getCertificatesSinceMillis()),
+                                            (entry, millis) -> entry.user.setCertificatesSinceMillis(millis)),
+                                    Setting.of(
+                                            "permissions",
+                                            ValueType.PERMISSIONS,
+                                            entry -> permissions(entry.settings, entry.user.getName()),
+                                            (entry, wanted) ->
+                                                    setPermissions(entry.settings, entry.user.getName(), wanted))),
+                            Stream.of(Quota.values()).map(ConfigSchema::quota))
+                    .flatMap(Function.identity())
+                    .toList());
+
+    /** All sections, in the order of an export. */
+    static final List<Section<?, ?>> SECTIONS = List.of(CLUSTER, NAMESPACES, TOPICS, GROUPS, USERS);
+
+    static final List<String> KEYS = SECTIONS.stream().map(Section::key).toList();
+
+    private ConfigSchema() {}
+
+    /** Returns whether any of the sections is stored in the cluster-wide settings, which only a superuser can read. */
+    static boolean needsClusterSettings(List<String> keys) {
+        return Stream.of(CLUSTER.key(), NAMESPACES.key(), USERS.key()).anyMatch(keys::contains);
+    }
+
+    private static Setting<UserEntry, UserEntry, ?> quota(Quota quota) {
+        return Setting.of(
+                quota.label(),
+                ValueType.quota(),
+                entry -> quota.of(entry.user.build()),
+                (entry, limit) -> quota.set(entry.user, limit));
+    }
+
+    private static Optional<Long> unlessZero(long value) {
+        return value == 0 ? Optional.empty() : Optional.of(value);
+    }
+
+    /** A single {@code 0s} means the default. Two of them have the effect of one delay of zero, which the API can set. */
+    private static List<Long> delays(ConfigureGroupRequest group) {
+        List<Long> millis = List.copyOf(group.getDelays().getMillisList());
+        return millis.equals(List.of(0L)) ? List.of(0L, 0L) : millis;
+    }
+
+    private static List<String> permissions(ClusterSettings.Builder settings, String user) {
+        return settings.getGrantsList().stream()
+                .filter(grant -> grant.getUser().equals(user))
+                .map(grant -> Action.of(grant.getAction())
+                                .map(action -> action.name().toLowerCase(Locale.ROOT))
+                                .orElse("unknown")
+                        + " " + grant.getResource())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static void setPermissions(ClusterSettings.Builder settings, String user, List<String> permissions) {
+        List<Grant> others = settings.getGrantsList().stream()
+                .filter(grant -> !grant.getUser().equals(user))
+                .toList();
+        settings.clearGrants().addAllGrants(others);
+        for (String text : permissions) {
+            AccessPermission permission = ValueType.parsePermission(text);
+            settings.addGrants(Grant.newBuilder()
+                    .setUser(user)
+                    .setAction(permission.action().proto())
+                    .setResource(permission.resourceText()));
+        }
+    }
+}

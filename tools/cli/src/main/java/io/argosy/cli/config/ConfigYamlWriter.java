@@ -1,0 +1,46 @@
+package io.argosy.cli.config;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.util.regex.Pattern;
+
+/**
+ * Writes an export as YAML. Unlike the YAML library, which follows YAML 1.2, it also quotes words such as {@code on}
+ * and {@code 007}, because many tools that edit such files follow YAML 1.1 and would turn them into booleans or numbers.
+ */
+final class ConfigYamlWriter {
+
+    private static final Pattern PLAIN = Pattern.compile(
+            "(?!(?i:y|n|yes|no|on|off|true|false|null)$)[A-Za-z][\\w%|.*:@+= -]*(?<![: ])|[0-9]+(ms|s|m|h|d)");
+
+    private ConfigYamlWriter() {}
+
+    /** Returns the sections as one document, with the end marker that {@code argosy apply --prune} requires. */
+    static String write(ObjectNode sections) {
+        StringBuilder text = new StringBuilder();
+        append(sections, "", text);
+        return text.append("...\n").toString();
+    }
+
+    private static void append(JsonNode mapping, String indent, StringBuilder text) {
+        mapping.properties().forEach(entry -> {
+            JsonNode value = entry.getValue();
+            text.append(indent).append(scalar(TextNode.valueOf(entry.getKey()))).append(':');
+            if (!value.isContainerNode() || value.isEmpty()) {
+                text.append(' ').append(scalar(value)).append('\n');
+            } else if (value.isArray()) {
+                text.append('\n');
+                value.forEach(item ->
+                        text.append(indent).append("  - ").append(scalar(item)).append('\n'));
+            } else {
+                append(value, indent + "  ", text.append('\n'));
+            }
+        });
+    }
+
+    /** Returns a value without quotes where that is unambiguous, and otherwise as JSON, which is valid YAML. */
+    private static String scalar(JsonNode value) {
+        return value.isTextual() && PLAIN.matcher(value.asText()).matches() ? value.asText() : value.toString();
+    }
+}

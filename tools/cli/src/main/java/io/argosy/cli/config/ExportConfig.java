@@ -1,0 +1,102 @@
+package io.argosy.cli.config;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.query.ClusterQuery;
+import io.argosy.admin.query.QueryResult;
+import io.argosy.cli.config.ConfigSchema.NamespaceEntry;
+import io.argosy.cli.config.ConfigSchema.UserEntry;
+import io.argosy.cli.users.ClusterSettingsEditor;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.name.ResourceNames;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Exports the configuration of a cluster in the format that {@code argosy apply} reads. The result holds no secrets and
+ * is sorted by name, so equal configurations give equal text. The query fails if a broker group is unavailable.
+ *
+ * @param sections the keys of the sections to export
+ */
+public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<ExportConfig.Result> {
+
+    /** The exported configuration. */
+    public record Result(ObjectNode json) implements QueryResult {
+
+        @Override
+        public String kind() {
+            return ConfigSchema.KIND;
+        }
+
+        /** Returns the configuration as the text of a YAML file. */
+        public String yaml() {
+            return ConfigYamlWriter.write(json);
+        }
+    }
+
+    public ExportConfig {
+        sections = List.copyOf(sections);
+        for (String key : sections) {
+            CommandFailure.usageIf(
+                    !ConfigSchema.KEYS.contains(key),
+                    "unknown section '" + key + "'; the sections are " + String.join(", ", ConfigSchema.KEYS));
+        }
+    }
+
+    /** Exports all sections. */
+    public ExportConfig() {
+        this(ConfigSchema.KEYS);
+    }
+
+    @Override
+    public Result run(AdminClient admin, BrokerGroupFanOut each) {
+        ClusterState cluster = new ClusterState(admin, each);
+        ObjectNode all = JsonDocuments.object();
+        ConfigSchema.KEYS.forEach(all::putObject);
+        if (ConfigSchema.needsClusterSettings(sections)) {
+            ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, each::say);
+            editor.requireAll();
+            addClusterSettings(editor.read().toBuilder(), all);
+        }
+        if (sections.contains(ConfigSchema.TOPICS.key())) {
+            addTopics(cluster, all.putObject(ConfigSchema.TOPICS.key()));
+        }
+        if (sections.contains(ConfigSchema.GROUPS.key())) {
+            ObjectNode groups = all.putObject(ConfigSchema.GROUPS.key());
+            cluster.groups(name -> !ClusterState.isInternalGroup(name))
+                    .forEach((name, group) -> groups.set(name, ConfigSchema.GROUPS.export(group)));
+        }
+        return new Result(all.retain(sections));
+    }
+
+    private static void addClusterSettings(ClusterSettings.Builder settings, ObjectNode all) {
+        all.set(ConfigSchema.CLUSTER.key(), ConfigSchema.CLUSTER.export(settings));
+        ObjectNode namespaces = all.putObject(ConfigSchema.NAMESPACES.key());
+        settings.getNamespacesList().stream()
+                .sorted()
+                .forEach(name ->
+                        namespaces.set(name, ConfigSchema.NAMESPACES.export(new NamespaceEntry(settings, name))));
+        ObjectNode users = all.putObject(ConfigSchema.USERS.key());
+        settings.getUsersBuilderList().stream()
+                .sorted(Comparator.comparing(User.Builder::getName))
+                .forEach(user -> users.set(user.getName(), ConfigSchema.USERS.export(new UserEntry(settings, user))));
+    }
+
+    private static void addTopics(ClusterState cluster, ObjectNode topics) {
+        cluster.topics().forEach((name, topic) -> {
+            if (ResourceNames.creatableBySend(name)) {
+                ObjectNode values = ConfigSchema.TOPICS.export(topic);
+                values.remove(ConfigSchema.BROKER_GROUP_COUNT.name());
+                if (cluster.brokerGroups().size() == 1) {
+                    // Without the name, the file also fits a cluster whose broker group has another name.
+                    values.remove(ConfigSchema.BROKER_GROUP.name());
+                }
+                topics.set(name, values);
+            }
+        });
+    }
+}

@@ -1,0 +1,70 @@
+package io.argosy.cli.config;
+
+import static io.argosy.cli.config.ConfigSchema.GROUPS;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.ConfigureGroup;
+import io.argosy.admin.change.GroupSettingsByBrokerGroup;
+import io.argosy.cli.config.DesiredConfig.Resource;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.wire.access.AccessPermission;
+import java.util.List;
+import java.util.Map;
+
+/** Plans the changes to consumer groups. */
+record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner, Plan plan) {
+
+    void addSteps() {
+        var listed = plan.desired().resources(GROUPS);
+        Map<String, ConfigureGroupRequest> existing = cluster.groups(listed::containsKey);
+        listed.forEach((name, wanted) -> addStep(
+                wanted,
+                existing.containsKey(name),
+                existing.getOrDefault(name, ConfigureGroupRequest.getDefaultInstance())));
+        for (String name : plan.toPrune(
+                GROUPS,
+                cluster.groupNames(),
+                group -> plan.usedBy(client -> client.getGroup().equals(group)))) {
+            plan.requireManage(AccessPermission.Resource.GROUP, name);
+            plan.addDeletion(GROUPS, name, () -> delete(name));
+        }
+    }
+
+    private void addStep(
+            Resource<ConfigureGroupRequest, ConfigureGroupRequest.Builder> wanted,
+            boolean exists,
+            ConfigureGroupRequest current) {
+        var changed = wanted.changedFrom(current);
+        plan.change(GROUPS, wanted, exists, current, changed).ifPresent(change -> {
+            ConfigureGroupRequest.Builder request =
+                    ConfigureGroupRequest.newBuilder().setName(wanted.name());
+            changed.forEach(value -> value.setIn(request));
+            plan.requireManage(AccessPermission.Resource.GROUP, wanted.name());
+            plan.add(List.of(change), () -> configure(request.setCreate(!exists).build()));
+        });
+    }
+
+    private void configure(ConfigureGroupRequest request) {
+        try {
+            runner.apply(new ConfigureGroup(request), List.of());
+        } catch (CommandFailure e) {
+            if (!e.isMissing()) {
+                throw e;
+            }
+            // A group of broadcasting consumers is listed, but is not stored until it is created.
+            runner.apply(new ConfigureGroup(request.toBuilder().setCreate(true).build()), List.of());
+        }
+    }
+
+    private void delete(String name) {
+        DeleteGroupRequest request =
+                DeleteGroupRequest.newBuilder().setName(name).build();
+        runner.run(List.of(), each -> {
+            GroupSettingsByBrokerGroup.requireNoConsumers(
+                    admin, each, cluster.brokerGroups(), name, "so the consumer group was not deleted");
+            each.send(admin, cluster.brokerGroups(), stub -> stub.deleteGroup(request));
+        });
+    }
+}

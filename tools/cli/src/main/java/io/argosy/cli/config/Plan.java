@@ -1,0 +1,191 @@
+package io.argosy.cli.config;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.cli.config.DesiredConfig.Resource;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.DescribeCallerResponse;
+import io.argosy.proto.v1.User;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessTable;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The changes that make a cluster match a {@link DesiredConfig}, and the errors that prevent them. */
+final class Plan {
+
+    /** Changes that succeed or fail together, and the code that makes them. */
+    record Step(List<Change> changes, Runnable action) {}
+
+    /** An unlisted resource that {@code --prune} does not remove. */
+    record Kept(Section<?, ?> section, String name, String reason) {}
+
+    /**
+     * The command-line options that affect planning.
+     *
+     * @param checkOnly whether the plan is only compared with the cluster, so that it need not be executable
+     * @param force whether changes that can disrupt connected clients are allowed
+     */
+    record Options(boolean prune, boolean checkOnly, boolean force) {}
+
+    /** From this level on, deletions can be undone, and all settings without a level of their own exist. */
+    private static final int FEATURE_LEVEL_MIN = Feature.UNDO.level();
+
+    private final DesiredConfig desired;
+    private final ClusterState cluster;
+    private final Options options;
+    private final DescribeCallerResponse caller;
+    private final AccessTable callerPermissions;
+    private final int featureLevel;
+
+    private final Problems problems = new Problems(CliExitCodes.REFUSED);
+    private final List<Step> updates = new ArrayList<>();
+    private final List<Step> deletions = new ArrayList<>();
+    private final List<Kept> kept = new ArrayList<>();
+    private int unlisted;
+
+    Plan(DesiredConfig desired, ClusterState cluster, Options options, DescribeCallerResponse caller) {
+        this.desired = desired;
+        this.cluster = cluster;
+        this.options = options;
+        this.caller = caller;
+        this.callerPermissions = AccessTable.ofPermissions(ClusterSettings.newBuilder()
+                .addUsers(User.newBuilder().setName(caller.getUser()))
+                .addAllGrants(caller.getGrantsList())
+                .build());
+        this.featureLevel = cluster.featureLevel();
+        requireLevel("argosy apply", FEATURE_LEVEL_MIN);
+    }
+
+    DesiredConfig desired() {
+        return desired;
+    }
+
+    Options options() {
+        return options;
+    }
+
+    /** Returns the user who runs the command; an empty string for the holder of the cluster secret. */
+    String callerName() {
+        return caller.getUser();
+    }
+
+    /** Returns the steps in execution order. Deletions come last, so that an earlier failure deletes nothing. */
+    List<Step> steps() {
+        return Stream.concat(updates.stream(), deletions.stream()).toList();
+    }
+
+    List<Kept> kept() {
+        return kept;
+    }
+
+    /** Returns how many resources of the files' sections are unlisted, if {@code --prune} was not given. */
+    int unlisted() {
+        return unlisted;
+    }
+
+    void add(List<Change> changes, Runnable action) {
+        updates.add(new Step(changes, action));
+    }
+
+    void addDeletion(Section<?, ?> section, String name, Runnable action) {
+        deletions.add(new Step(List.of(Change.deletion(section, name)), action));
+    }
+
+    void reject(String problem) {
+        problems.add(problem);
+    }
+
+    /** Fails with all errors of the plan, if there are any. */
+    void validate() {
+        problems.throwIfAny();
+    }
+
+    /**
+     * Describes the change to a listed resource, and validates the feature level of its settings.
+     *
+     * @param current the state of the resource, or its defaults if it does not exist
+     * @param changed the values that differ from {@code current}
+     * @return empty if the resource exists and nothing differs
+     */
+    <S, B> Optional<Change> change(
+            Section<S, B> section,
+            Resource<S, B> wanted,
+            boolean exists,
+            S current,
+            List<Setting.Value<S, B, ?>> changed) {
+        if (exists && changed.isEmpty()) {
+            return Optional.empty();
+        }
+        for (Setting.Value<S, B, ?> value : changed) {
+            requireLevel(
+                    value.location() + ": " + section.describe(wanted.name()) + ": "
+                            + value.setting().name(),
+                    value.setting().level());
+        }
+        return Optional.of(new Change(
+                exists ? Change.Action.ALTER : Change.Action.CREATE,
+                section,
+                wanted.name(),
+                changed.stream().map(value -> value.difference(current)).toList()));
+    }
+
+    /**
+     * Returns the existing resources that {@code --prune} removes: those that are unlisted in a section of the files
+     * and not in use. Without {@code --prune}, only counts the unlisted resources.
+     */
+    List<String> toPrune(Section<?, ?> section, Collection<String> existing, UsageCheck usage) {
+        List<String> removed = new ArrayList<>();
+        for (String name : existing) {
+            if (!desired.has(section) || desired.resources(section).containsKey(name)) {
+                continue;
+            }
+            if (options.prune) {
+                usage.reasonToKeep(name)
+                        .ifPresentOrElse(reason -> kept.add(new Kept(section, name, reason)), () -> removed.add(name));
+            } else {
+                unlisted++;
+            }
+        }
+        return removed;
+    }
+
+    /** Decides whether an unlisted resource is in use. */
+    @FunctionalInterface
+    interface UsageCheck {
+
+        /** Returns why the resource must not be removed, or empty if it can be removed. */
+        Optional<String> reasonToKeep(String name);
+    }
+
+    /** Returns a sentence that names a connected client that matches, or empty if there is none. */
+    Optional<String> usedBy(Predicate<ClientInfo> uses) {
+        return cluster.clients().stream()
+                .filter(uses)
+                .findFirst()
+                .map(client -> "the connected client " + ControlCharEscaper.shown(client.getClientId()) + " uses it");
+    }
+
+    /** Rejects the plan if the caller may not change the topic or consumer group. */
+    void requireManage(AccessPermission.Resource type, String name) {
+        AccessPermission needed = AccessPermission.to(AccessPermission.Action.MANAGE, type, name);
+        if (!options.checkOnly
+                && !caller.getSuperuser()
+                && callerPermissions.explainGrant(caller.getUser(), needed).isEmpty()) {
+            reject("user " + caller.getUser() + " lacks the permission '" + needed + "'");
+        }
+    }
+
+    void requireLevel(String subject, int level) {
+        if (!options.checkOnly && featureLevel < level) {
+            reject(subject + " requires feature level " + level + ", but a broker group is at level " + featureLevel
+                    + ". Upgrade all replicas, then run 'argosy raft features --raise'");
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package io.argosy.cli.config;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.JsonDocuments;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * A top-level key of a configuration file, with the settings of its resources.
+ *
+ * @param noun the word for one resource in messages, such as "topic"
+ * @param nameProblem returns why a resource name is invalid
+ */
+record Section<S, B>(
+        String key, String noun, Function<String, Optional<String>> nameProblem, List<Setting<S, B, ?>> settings) {
+
+    /** Returns all current settings of one resource. */
+    ObjectNode export(S state) {
+        ObjectNode values = JsonDocuments.object();
+        settings.forEach(setting -> setting.export(state).ifPresent(value -> values.set(setting.name(), value)));
+        return values;
+    }
+
+    /** Names a resource in a message, as in "topic orders". The cluster has an empty name. */
+    String describe(String name) {
+        return name.isEmpty() ? noun : noun + " " + name;
+    }
+}

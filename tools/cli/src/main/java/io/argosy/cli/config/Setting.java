@@ -1,0 +1,72 @@
+package io.argosy.cli.config;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.broker.state.feature.Feature;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/**
+ * One key of a resource in a configuration file.
+ *
+ * @param name the key, which is the name of the corresponding CLI option
+ * @param getter returns the current value; empty if the resource has none, so that an export omits the key
+ * @param level the feature level that a change of this setting requires
+ * @param <S> the current state of a resource
+ * @param <B> the builder of a change to a resource
+ * @param <V> the parsed value
+ */
+record Setting<S, B, V>(
+        String name, ValueType<V> type, Function<S, Optional<V>> getter, BiConsumer<B, V> setter, int level) {
+
+    /** Creates a setting that always has a value. */
+    static <S, B, V> Setting<S, B, V> of(
+            String name, ValueType<V> type, Function<S, V> getter, BiConsumer<B, V> setter) {
+        return optional(name, type, state -> Optional.of(getter.apply(state)), setter);
+    }
+
+    /** Creates a setting that can be unset. */
+    static <S, B, V> Setting<S, B, V> optional(
+            String name, ValueType<V> type, Function<S, Optional<V>> getter, BiConsumer<B, V> setter) {
+        return new Setting<>(name, type, getter, setter, 0);
+    }
+
+    /** Returns the given setting with the feature that a change of its value requires. */
+    static <S, B, V> Setting<S, B, V> since(Feature feature, Setting<S, B, V> setting) {
+        return new Setting<>(setting.name, setting.type, setting.getter, setting.setter, feature.level());
+    }
+
+    /** Returns the current value as an export writes it. */
+    Optional<JsonNode> export(S state) {
+        return getter.apply(state).map(type.formatter());
+    }
+
+    /**
+     * Parses a value of this setting.
+     *
+     * @throws IllegalArgumentException if the value is invalid
+     */
+    Value<S, B, V> parse(List<String> items, String location) {
+        return new Value<>(this, type.parser().apply(items), location);
+    }
+
+    /** The value that a file gives to a setting. */
+    record Value<S, B, V>(Setting<S, B, V> setting, V value, String location) {
+
+        boolean differsFrom(S state) {
+            return !setting.getter.apply(state).equals(Optional.of(value));
+        }
+
+        Change.Difference difference(S state) {
+            return new Change.Difference(
+                    setting.name,
+                    setting.export(state),
+                    setting.type.formatter().apply(value));
+        }
+
+        void setIn(B builder) {
+            setting.setter.accept(builder, value);
+        }
+    }
+}

@@ -1,0 +1,225 @@
+package io.argosy.cli.config;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.LongNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * How the value of a setting is written in a file. Two spellings of one value, such as {@code 72h} and {@code 3d},
+ * parse to equal objects.
+ *
+ * @param isList whether the value may be a YAML list
+ * @param parser converts the items of a list, or a single scalar; throws {@link IllegalArgumentException} with a
+ *     message for the user
+ */
+record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V, JsonNode> formatter) {
+
+    private static final String DEFAULT = "default";
+    private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+
+    static final ValueType<String> TEXT = scalar(text -> text, TextNode::valueOf);
+
+    static final ValueType<Boolean> BOOLEAN = scalar(
+            text -> switch (text.toLowerCase(Locale.ROOT)) {
+                case "true", "yes", "on" -> true;
+                case "false", "no", "off" -> false;
+                default -> throw invalid(text, "true or false");
+            },
+            BooleanNode::valueOf);
+
+    /** Milliseconds since 1970. The time zone is required, so that the file means the same on every machine. */
+    static final ValueType<Long> TIME = scalar(
+            ValueType::parseTime,
+            millis -> TextNode.valueOf(Instant.ofEpochMilli(millis).toString()));
+
+    /** A sorted set of names. */
+    static final ValueType<List<String>> NAMES = new ValueType<>(
+            true,
+            items -> {
+                List<String> names = splitAtCommas(items).distinct().sorted().toList();
+                if (names.isEmpty()) {
+                    throw new IllegalArgumentException("the list is empty; list at least one name");
+                }
+                return names;
+            },
+            JsonDocuments.MAPPER::valueToTree);
+
+    /** A sorted set of permissions, each in the form of {@link AccessPermission#toString}. */
+    static final ValueType<List<String>> PERMISSIONS = new ValueType<>(
+            true,
+            items -> splitAtCommas(items)
+                    .map(item -> parsePermission(item).toString())
+                    .distinct()
+                    .sorted()
+                    .toList(),
+            JsonDocuments.MAPPER::valueToTree);
+
+    private static <V> ValueType<V> scalar(Function<String, V> parser, Function<V, JsonNode> formatter) {
+        return new ValueType<>(false, items -> parser.apply(items.get(0)), formatter);
+    }
+
+    static ValueType<Integer> count(int min, int max) {
+        return scalar(
+                text -> (int) parseNumber(text, min, max, "a whole number from " + min + " to " + max),
+                value -> LongNode.valueOf(value));
+    }
+
+    /** A count whose default is stored as 0. */
+    static ValueType<Integer> countOrDefault(int max) {
+        String expected = "a whole number from 1 to " + max + ", or " + DEFAULT;
+        return scalar(
+                text -> text.equalsIgnoreCase(DEFAULT) ? 0 : (int) parseNumber(text, 0, max, expected),
+                value -> value == 0 ? TextNode.valueOf(DEFAULT) : LongNode.valueOf(value));
+    }
+
+    /** A limit whose absence is stored as 0. */
+    static ValueType<Long> quota() {
+        return scalar(
+                text -> text.equalsIgnoreCase("none")
+                        ? 0L
+                        : parseNumber(text, 1, Long.MAX_VALUE, "a whole number above 0, or none"),
+                value -> value == 0 ? TextNode.valueOf("none") : LongNode.valueOf(value));
+    }
+
+    /** A duration in milliseconds. */
+    static ValueType<Long> duration(Duration min, Duration max) {
+        return scalar(text -> parseDuration(text, min, max, ""), millis -> TextNode.valueOf(formatDuration(millis)));
+    }
+
+    /** A duration in milliseconds whose default is stored as 0. */
+    static ValueType<Long> durationOrDefault(Duration min, Duration max) {
+        return scalar(
+                text -> meansDefault(text) ? 0L : parseDuration(text, min, max, ", or " + DEFAULT),
+                millis -> TextNode.valueOf(millis == 0 ? DEFAULT : formatDuration(millis)));
+    }
+
+    /** A list of durations in milliseconds whose default is stored as an empty list. */
+    static ValueType<List<Long>> durationsOrDefault(int countMax, Duration max) {
+        return new ValueType<>(
+                true,
+                items -> {
+                    List<String> texts = splitAtCommas(items).toList();
+                    if (texts.size() > countMax) {
+                        throw new IllegalArgumentException(
+                                "the list has " + texts.size() + " durations, but the maximum is " + countMax);
+                    }
+                    return texts.size() == 1 && meansDefault(texts.get(0))
+                            ? List.of()
+                            : texts.stream()
+                                    .map(text -> parseDuration(text, Duration.ZERO, max, ""))
+                                    .toList();
+                },
+                values -> values.isEmpty()
+                        ? TextNode.valueOf(DEFAULT)
+                        : JsonDocuments.MAPPER.valueToTree(
+                                values.stream().map(ValueType::formatDuration).toList()));
+    }
+
+    /** One of several words, in any letter case. */
+    static <V> ValueType<V> choice(Map<String, V> byWord) {
+        Map<String, V> sorted = new TreeMap<>(byWord);
+        return scalar(
+                text -> {
+                    V value = sorted.get(text.toLowerCase(Locale.ROOT));
+                    if (value == null) {
+                        throw invalid(text, "one of " + String.join(", ", sorted.keySet()));
+                    }
+                    return value;
+                },
+                value -> TextNode.valueOf(sorted.entrySet().stream()
+                        .filter(entry -> entry.getValue().equals(value))
+                        .map(Map.Entry::getKey)
+                        .findFirst()
+                        .orElse("unknown")));
+    }
+
+    /** One of the given protobuf constants, written without the prefix: {@code WHEN_FULL_REFUSE} is {@code refuse}. */
+    static <E extends Enum<E>> ValueType<E> choice(Class<E> type, String prefix) {
+        Map<String, E> byWord = new TreeMap<>();
+        for (E value : type.getEnumConstants()) {
+            if (value.name().startsWith(prefix) && !value.name().endsWith("UNSPECIFIED")) {
+                String word = value.name().substring(prefix.length());
+                byWord.put(word.toLowerCase(Locale.ROOT).replace('_', '-'), value);
+            }
+        }
+        return choice(byWord);
+    }
+
+    /** Parses the arguments of {@code argosy acl grant} that follow the user, such as {@code publish topic:orders}. */
+    static AccessPermission parsePermission(String text) {
+        String[] words = text.strip().split("\\s+", -1);
+        Action action = Stream.of(Action.values())
+                .filter(each -> words.length == 2 && each.name().equalsIgnoreCase(words[0]))
+                .findFirst()
+                .orElseThrow(() -> invalid(
+                        text,
+                        "publish, subscribe, describe or manage, and then a resource, as in 'publish topic:orders'"));
+        return AccessPermission.parse(action, words[1]);
+    }
+
+    private static Stream<String> splitAtCommas(List<String> items) {
+        return items.stream().flatMap(item -> Stream.of(item.split(",", -1))).map(String::strip);
+    }
+
+    private static long parseNumber(String text, long min, long max, String expected) {
+        if (!text.matches("[0-9]{1,19}") || new BigInteger(text).bitLength() >= Long.SIZE) {
+            throw invalid(text, expected);
+        }
+        long value = Long.parseLong(text);
+        if (value < min || value > max) {
+            throw invalid(text, expected);
+        }
+        return value;
+    }
+
+    private static boolean meansDefault(String text) {
+        return text.equalsIgnoreCase(DEFAULT)
+                || Durations.parse(text).filter(Duration::isZero).isPresent();
+    }
+
+    private static long parseDuration(String text, Duration min, Duration max, String alternative) {
+        return Durations.parse(text)
+                .filter(value -> value.compareTo(min) >= 0 && value.compareTo(max) <= 0)
+                .orElseThrow(() -> invalid(
+                        text,
+                        "a duration from " + formatDuration(min.toMillis()) + " to " + formatDuration(max.toMillis())
+                                + ", written as a whole number and a unit (ms, s, m, h or d)" + alternative))
+                .toMillis();
+    }
+
+    private static String formatDuration(long millis) {
+        return millis > 0 && millis % DAY_MILLIS == 0 ? millis / DAY_MILLIS + "d" : Durations.format(millis);
+    }
+
+    private static long parseTime(String text) {
+        try {
+            return OffsetDateTime.parse(text.replace(' ', 'T'))
+                    .toInstant()
+                    .truncatedTo(ChronoUnit.SECONDS)
+                    .toEpochMilli();
+        } catch (DateTimeParseException | ArithmeticException e) {
+            throw invalid(text, "a fixed time with its time zone, such as 2026-01-31T12:00:00Z");
+        }
+    }
+
+    private static IllegalArgumentException invalid(String text, String expected) {
+        return new IllegalArgumentException("'" + text + "' is not valid; use " + expected);
+    }
+}

@@ -1,0 +1,349 @@
+package io.argosy.cli.config;
+
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.embedded.DevCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code argosy export} and {@code argosy apply} against one cluster with two broker groups. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class ApplyCommandTest {
+
+    private static final String SECRET = "a-secret-that-no-export-shows";
+
+    private Path folder;
+    private DevCluster cluster;
+
+    @BeforeAll
+    void start(@TempDir Path directory) {
+        folder = directory;
+        cluster = startCluster("first");
+    }
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    private DevCluster startCluster(String name) {
+        return TestClusters.start(folder.resolve(name), ports -> ports.alone().withGroups(2));
+    }
+
+    private static Run ok(Run run) {
+        assertThat(run.code()).as(run.out() + run.err()).isZero();
+        return run;
+    }
+
+    /** Runs a command whose words are separated by spaces, and requires it to succeed. */
+    private Run argosy(String line) {
+        return ok(Run.at(cluster, (line + " --timeout 60s").split(" ", -1)));
+    }
+
+    private String[] applyWords(String yaml, String... options) throws IOException {
+        Path file = Files.writeString(folder.resolve("cluster.yaml"), yaml);
+        List<String> words = new ArrayList<>(List.of("apply", "-f", file.toString(), "--timeout", "60s"));
+        words.addAll(List.of(options));
+        return words.toArray(String[]::new);
+    }
+
+    private Run apply(String yaml, String... options) throws IOException {
+        return Run.at(cluster, applyWords(yaml, options));
+    }
+
+    private Run applyAs(String user, String yaml, String... options) throws IOException {
+        List<String> words = new ArrayList<>(List.of(applyWords(yaml, options)));
+        Path secret = Files.writeString(folder.resolve("login"), SECRET);
+        words.addAll(List.of("-e", cluster.endpoints(), "--user", user, "--user-secret-file", secret.toString()));
+        return Run.of(words.toArray(String[]::new));
+    }
+
+    private JsonNode exported(String pointer) throws IOException {
+        return argosy("export -o json").json().at(pointer);
+    }
+
+    @Test
+    @Order(1)
+    void anExportAppliedToANewClusterExportsTheSameAndASecondApplyChangesNothing() throws IOException {
+        Path secret = Files.writeString(folder.resolve("secret"), SECRET);
+        for (String line : List.of(
+                "topic create orders --queues 5 --groups 2 --retention 7d --when-full refuse",
+                "topic create 007 --type fifo --queues 2 --broker-group g2",
+                "topic alter 007 --permission read",
+                "group create no --attempts 5 --delays 1s,1m --from latest --keep-filters 2d --if-all-fail wait"
+                        + " --ack-timeout 90s",
+                "group create plain",
+                "namespace create shop",
+                "user create root --superuser --secret-from " + secret,
+                "user create app --remoting-admin false",
+                "user alter app --disabled true --bytes-in 1 --messages-in 2 --bytes-out 3 --messages-out 4"
+                        + " --connections 5 --topics 6 --groups 7 --certificates-since 2026-01-31T12:00:00Z",
+                "acl grant app publish topic:shop%*",
+                "acl grant * describe cluster",
+                "cluster access log")) {
+            argosy(line);
+        }
+
+        String export = argosy("export").out();
+
+        assertThat(export).isEqualTo("""
+                cluster:
+                  access: log
+                  permissions-for-all:
+                    - describe cluster
+                namespaces:
+                  shop: {}
+                topics:
+                  "007":
+                    queues: 2
+                    broker-group:
+                      - g2
+                    type: fifo
+                    retention: 3d
+                    when-full: delete-oldest
+                    permission: read
+                  orders:
+                    queues: 5
+                    broker-group:
+                      - g1
+                      - g2
+                    type: normal
+                    retention: 7d
+                    when-full: refuse
+                    permission: read-write
+                groups:
+                  "no":
+                    attempts: 5
+                    delays:
+                      - 1s
+                      - 1m
+                    from: latest
+                    keep-filters: 2d
+                    if-all-fail: wait
+                    ack-timeout: 90s
+                  plain:
+                    attempts: default
+                    delays: default
+                    keep-filters: default
+                    if-all-fail: default
+                    ack-timeout: default
+                users:
+                  app:
+                    superuser: false
+                    disabled: true
+                    remoting-admin: false
+                    certificates-since: "2026-01-31T12:00:00Z"
+                    permissions:
+                      - publish topic:shop%*
+                    bytes-in: 1
+                    messages-in: 2
+                    bytes-out: 3
+                    messages-out: 4
+                    connections: 5
+                    topics: 6
+                    groups: 7
+                  root:
+                    superuser: true
+                    disabled: false
+                    remoting-admin: true
+                    permissions: []
+                    bytes-in: none
+                    messages-in: none
+                    bytes-out: none
+                    messages-out: none
+                    connections: none
+                    topics: none
+                    groups: none
+                ...
+                """);
+        ok(apply(argosy("export -o json").out(), "--check", "--prune"));
+
+        cluster.close();
+        cluster = startCluster("second");
+        assertThat(apply(export, "--check").code()).isEqualTo(CliExitCodes.PARTIAL);
+        assertThat(ok(apply(export, "--dry-run")).out()).contains("+ user root: superuser true", "8 changes to apply");
+        assertThat(ok(apply(export)).out()).contains("8 changes applied");
+        assertThat(argosy("export").out()).isEqualTo(export);
+
+        String audit = argosy("audit list -o json").out();
+        assertThat(ok(apply(export, "--prune", "--yes")).out()).isEqualToIgnoringNewLines("no changes");
+        assertThat(argosy("audit list -o json").out()).isEqualTo(audit);
+    }
+
+    @Test
+    void omittedSettingsStayAndListedOnesCanReturnToTheirDefaults() throws IOException {
+        ok(apply("""
+                groups: {mail: {attempts: 30, delays: 5s, ack-timeout: 1m, if-all-fail: go-on, keep-filters: 1h}}
+                users: {mail: {bytes-in: 9, connections: 2, permissions: [publish topic:a, publish topic:b]}}
+                """));
+        String file = """
+                groups: {mail: {attempts: 0, delays: 0s, if-all-fail: default, keep-filters: default}}
+                users: {mail: {bytes-in: none, permissions: [publish topic:b, subscribe group:mail]}}
+                """;
+
+        assertThat(ok(apply(file)).out())
+                .contains(
+                        "~ user mail: bytes-in 9 -> none, permissions [grant subscribe group:mail, revoke publish topic:a]",
+                        "~ group mail: attempts 30 -> default, delays [5s] -> default");
+
+        ok(apply(file, "--check"));
+        assertThat(exported("/groups/mail/ack-timeout").asText()).isEqualTo("1m");
+        assertThat(exported("/users/mail/connections").asInt()).isEqualTo(2);
+    }
+
+    @Test
+    void oneInvalidChangePreventsAllChanges() throws IOException {
+        ok(apply("topics: {wide: {queues: 4, groups: 2}, pair: {queues: 2, groups: 2}, two: {groups: 2}}"));
+        String before = argosy("export").out();
+
+        Run run = apply("""
+                groups: [valid]
+                users: {valid: {}, other: {secret-from: missing.txt}}
+                topics:
+                  valid:
+                  wide: {queues: 3}
+                  pair: {broker-group: g1}
+                  two: {type: fifo}
+                  far: {broker-group: g9}
+                  many: {groups: 3}
+                  huge: {queues: 2000000}
+                """);
+
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.err())
+                .contains(
+                        "cannot read missing.txt: no such file",
+                        "cluster.yaml:5:3: topic wide: queues must be at least 4, not 3",
+                        "topic pair: the topic is hosted on [g1, g2]",
+                        "topic two: a topic of type fifo",
+                        "topic far: the file asks for [g9]",
+                        "topic many: the file asks for 3 broker groups",
+                        "topic huge: a topic can have at most");
+        assertThat(argosy("export").out()).isEqualTo(before);
+    }
+
+    @Test
+    void aRerunCompletesAnApplyThatStoppedBetweenTwoChanges() throws IOException {
+        Files.writeString(folder.resolve("tenant.secret"), SECRET);
+        ok(apply("users: {tenant: {secret-from: tenant.secret, topics: 1, permissions: [manage topic:t-*]}}"));
+        ok(apply("cluster: {access: on}", "--force"));
+        String file = "topics: {t-1: {broker-group: g1}, t-2: {broker-group: g1}, t-3: {broker-group: g1}}";
+        try {
+            assertThat(applyAs("tenant", "topics: [t-1, foreign]").err())
+                    .contains("nothing was changed", "lacks the permission 'manage topic:foreign'");
+
+            Run stopped = applyAs("tenant", file, "-o", "json");
+
+            assertThat(stopped.code()).as(stopped.err()).isEqualTo(CliExitCodes.PARTIAL);
+            assertThat(stopped.err()).contains("stopped after 1 of 3 changes, at topic t-2", "quota");
+            assertThat(stopped.json().findValuesAsText("applied")).containsExactly("true", "false", "false");
+
+            argosy("user alter tenant --topics none");
+            assertThat(ok(applyAs("tenant", file)).out()).contains("2 changes applied");
+            ok(applyAs("tenant", file, "--check"));
+        } finally {
+            argosy("cluster access off");
+        }
+    }
+
+    @Test
+    void aRerunCompletesATopicThatOnlyOneOfItsBrokerGroupsCreated() throws IOException {
+        argosy("topic create half --queues 3 --broker-group g2");
+        String file = "topics: {half: {queues: 7, broker-group: [g2, g1], permission: write}}";
+
+        assertThat(ok(apply(file)).out())
+                .contains("~ topic half: queues 3 -> 7, broker-group [g2] -> [g1, g2], permission read-write -> write");
+
+        ok(apply(file, "--check"));
+    }
+
+    @Test
+    void aSecretComesFromItsFileOnceAndIsNeverReplaced() throws IOException {
+        Path secret = Files.write(folder.resolve("ops.secret"), (SECRET + "\r\n").getBytes(UTF_16));
+        String file = "users: {ops: {superuser: true, secret-from: ops.secret}}";
+
+        assertThat(ok(apply("users: [ops]")).err()).contains("argosy user secret ops");
+        assertThat(Run.at(cluster, "user", "secret", "ops", "--end").err()).contains("has no secret");
+        assertThat(ok(apply(file)).toString()).doesNotContain(SECRET);
+        Files.writeString(secret, "another secret of enough length");
+        assertThat(ok(apply(file)).err()).contains("keeps a secret that differs");
+        Files.delete(secret);
+
+        assertThat(ok(applyAs("ops", file)).out()).startsWith("no changes");
+        assertThat(applyAs("ops", "users: {ops: {superuser: false}}").err()).contains("runs as that user");
+        assertThat(ok(applyAs("ops", "{users: {}}", "--prune", "--dry-run")).err())
+                .contains("--prune keeps user ops");
+    }
+
+    @Test
+    void switchingAccessControlOnNeedsTheSameEvidenceAsItsCommand() throws IOException {
+        argosy("cluster access off");
+
+        Run run = apply("cluster: {access: on}");
+
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.err()).contains("argosy cluster access log", "--force");
+        assertThat(exported("/cluster/access").asText()).isEqualTo("off");
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void pruneRemovesOnlyUnlistedAndUnusedResourcesOfListedSectionsAndCanBeUndone() throws IOException {
+        ok(apply("topics: [keep, busy, old]\ngroups: [reader, idle]\nusers: [former]\nnamespaces: [gone]"));
+        argosy("produce old -m last");
+        argosy("topic create %DLQ%idle");
+        String file = "topics: [keep]\ngroups: {}\n...\n";
+        try (ArgosyClient client = TestClusters.client(cluster.endpoints());
+                SimpleConsumer consumer = client.simpleConsumer("reader")
+                        .subscribe("busy")
+                        .awaitDuration(Duration.ofMillis(10))
+                        .build()) {
+            await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+                assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
+                assertThat(argosy("client list -o json").out()).contains("reader", "busy");
+            });
+            String before = argosy("export").out();
+            assertThat(ok(apply(file)).out()).contains("no changes", "unlisted resources left unchanged");
+            assertThat(apply(file, "--prune").err()).contains("add --yes");
+            assertThat(apply("topics: [keep]\n", "--prune", "--yes").err()).contains("may be truncated");
+            assertThat(ok(apply(file, "--prune", "--dry-run")).out()).contains("- topic old", "- group idle");
+            assertThat(argosy("export").out()).isEqualTo(before);
+
+            Run pruned = apply(file, "--prune", "--yes");
+
+            assertThat(pruned.code()).as(pruned.err()).isEqualTo(CliExitCodes.PARTIAL);
+            assertThat(pruned.err()).contains("keeps topic busy", "keeps group reader");
+        }
+        assertThat(exported("/topics").fieldNames()).toIterable().containsExactly("busy", "keep");
+        assertThat(exported("/groups").fieldNames()).toIterable().containsExactly("reader");
+        assertThat(exported("/users/former/disabled").toString()).isEqualTo("false");
+        argosy("topic describe %DLQ%idle");
+        argosy("topic undelete old");
+        argosy("group undelete idle");
+
+        ok(apply("users: [root]\nnamespaces: {}\n...\n", "--prune", "--yes"));
+        assertThat(exported("/users/former/disabled").asBoolean()).isTrue();
+        assertThat(exported("/namespaces").toString()).isEqualTo("{}");
+    }
+}

@@ -1,0 +1,80 @@
+package io.argosy.cli.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.connection.ClusterConnectionOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Keeps the file format in step with the CLI's options and with its reference page. */
+final class ConfigSchemaTest {
+
+    /** Options that control how a command runs, and are not stored. */
+    private static final List<String> NOT_SETTINGS = List.of("help", "version", "if-not-exists", "at-once", "yes");
+
+    private static Set<String> optionsOfCreateAndAlter(String command) {
+        Set<String> names = new TreeSet<>();
+        Objects.requireNonNull(ArgosyMain.commandLine().getSubcommands().get(command))
+                .getSubcommands()
+                .forEach((name, subcommand) -> {
+                    if (name.equals("create") || name.equals("alter")) {
+                        names.addAll(options(subcommand.getCommandSpec()));
+                    }
+                });
+        names.removeAll(options(new CommandLine(new ConnectionOnly()).getCommandSpec()));
+        NOT_SETTINGS.forEach(names::remove);
+        return names;
+    }
+
+    private static final class ConnectionOnly {
+        @CommandLine.Mixin
+        @SuppressWarnings("UnusedVariable") // Read by picocli.
+        private final ClusterConnectionOptions common = new ClusterConnectionOptions();
+    }
+
+    private static List<String> options(CommandSpec command) {
+        return command.options().stream()
+                .map(option -> option.longestName().substring(2))
+                .toList();
+    }
+
+    private static List<String> settings(Section<?, ?> section, String except) {
+        return section.settings().stream()
+                .map(Setting::name)
+                .filter(name -> !name.equals(except))
+                .toList();
+    }
+
+    @Test
+    void everyOptionOfCreateAndAlterIsASettingOfTheSameName() {
+        assertThat(settings(ConfigSchema.TOPICS, "")).hasSameElementsAs(optionsOfCreateAndAlter("topic"));
+        assertThat(settings(ConfigSchema.USERS, "permissions")).hasSameElementsAs(optionsOfCreateAndAlter("user"));
+        assertThat(Set.copyOf(settings(ConfigSchema.NAMESPACES, ""))).isEqualTo(optionsOfCreateAndAlter("namespace"));
+        Set<String> groupOptions = optionsOfCreateAndAlter("group");
+        groupOptions.remove("broker-group");
+        assertThat(settings(ConfigSchema.GROUPS, "")).hasSameElementsAs(groupOptions);
+    }
+
+    @Test
+    void theReferenceListsEverySettingInItsSection() throws IOException {
+        String page = Files.readString(Path.of("../../docs/reference/cluster-config-file.md"));
+
+        for (Section<?, ?> section : ConfigSchema.SECTIONS) {
+            String heading = "\n## `" + section.key() + "`\n";
+            assertThat(page).contains(heading);
+            String text =
+                    page.substring(page.indexOf(heading) + heading.length()).split("\n## ", -1)[0];
+            assertThat(settings(section, ""))
+                    .allSatisfy(name -> assertThat(text).contains("\n| `" + name + "` |"));
+        }
+    }
+}
