@@ -19,6 +19,7 @@
     <module>tools/lint</module>
     <module>libs/wire</module>
     <module>libs/server</module>
+    <module>libs/archive</module>
     <module>raft</module>
     <module>namesrv</module>
     <module>client/core</module>

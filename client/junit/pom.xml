@@ -124,6 +124,10 @@
           </filters>
           <relocations combine.children="append">
             <relocation>
+              <pattern>io.argosy.archive</pattern>
+              <shadedPattern>${shaded}.io.argosy.archive</shadedPattern>
+            </relocation>
+            <relocation>
               <pattern>io.argosy.broker</pattern>
               <shadedPattern>${shaded}.io.argosy.broker</shadedPattern>
             </relocation>

@@ -1,0 +1,332 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The backup of one broker group in an object store: a set of timelines. Thread-safe. */
+public final class Archive {
+
+    private static final Pattern TIMELINE_ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+    private static final Pattern GROUP_DIRECTORY = Pattern.compile("([A-Za-z0-9_.-]|=[0-9A-F]{2})+");
+    private static final int SEAL_ATTEMPTS_MAX = 100;
+
+    private final VerifiedStore store;
+    private final String group;
+    private final String directory;
+
+    /** Creates a view of a broker group's backup. The caller remains responsible for closing the store. */
+    public Archive(ObjectStore store, ArchiveKeys keys, String group) {
+        this.store = new VerifiedStore(store, keys);
+        this.group = group;
+        this.directory = escape(group) + "/";
+    }
+
+    /** Returns the names of the broker groups that have a timeline in a store. */
+    public static List<String> groups(ObjectStore store) throws IOException {
+        List<String> groups = new ArrayList<>();
+        for (String name : store.listDirectories("")) {
+            if (GROUP_DIRECTORY.matcher(name).matches()
+                    && store.listDirectories(name + "/").stream().anyMatch(TIMELINE_ID.asMatchPredicate())) {
+                groups.add(URLDecoder.decode(name.replace('=', '%'), StandardCharsets.UTF_8));
+            }
+        }
+        return groups;
+    }
+
+    /** Returns the timelines that have begun and not expired, oldest first. */
+    public List<Timeline> timelines() throws IOException {
+        List<Timeline> timelines = new ArrayList<>();
+        for (Journal journal : journals()) {
+            if (!journal.isExpired()) {
+                open(journal).ifPresent(timelines::add);
+            }
+        }
+        timelines.sort(Comparator.comparingLong(timeline -> timeline.head().createdMillis()));
+        return timelines;
+    }
+
+    /**
+     * Opens a timeline, or returns empty if it has not begun.
+     *
+     * @throws ExpiredTimelineException if the timeline was sealed and has been deleted
+     */
+    public Optional<Timeline> timeline(UUID id) throws IOException {
+        return open(journal(id));
+    }
+
+    /**
+     * Returns the timeline to restore by default: the one that is not sealed, or else the newest one without a child.
+     *
+     * @throws ArchiveException if several timelines are not sealed, because they are unrelated histories
+     */
+    public Optional<Timeline> currentTimeline() throws IOException {
+        List<Timeline> all = timelines();
+        List<Timeline> open = all.stream()
+                .filter(timeline -> timeline.head().seal().isEmpty())
+                .toList();
+        if (open.size() > 1) {
+            throw new ArchiveException("The backup of the broker group " + group + " has several open timelines: "
+                    + open.stream()
+                            .map(timeline -> timeline.id() + " (last written "
+                                    + Instant.ofEpochMilli(timeline.head().writtenMillis()) + ")")
+                            .collect(Collectors.joining(", "))
+                    + ". Choose one with restore.timeline.");
+        }
+        Set<UUID> parents = all.stream()
+                .flatMap(timeline -> timeline.head().parent().stream())
+                .map(ForkPoint::timeline)
+                .collect(Collectors.toSet());
+        return open.stream()
+                .findFirst()
+                .or(() -> all.stream()
+                        .filter(timeline -> !parents.contains(timeline.id()))
+                        .reduce((older, newer) -> newer));
+    }
+
+    /**
+     * Opens a timeline for writing, or returns empty if it has not begun.
+     *
+     * @throws ArchiveException if the timeline has another owner
+     */
+    public Optional<JournalWriter> resume(UUID id, TimelineOwner owner) throws IOException {
+        Optional<Timeline> timeline = timeline(id);
+        if (timeline.isPresent() && !timeline.get().head().owner().equals(owner)) {
+            TimelineOwner actual = timeline.get().head().owner();
+            throw new ArchiveException("The backup timeline " + id + " belongs to the broker group "
+                    + actual.groupUuid() + " in recovery epoch " + actual.recoveryEpoch() + ", not to "
+                    + owner.groupUuid() + " in recovery epoch " + owner.recoveryEpoch() + ".");
+        }
+        return timeline.map(JournalWriter::new);
+    }
+
+    /**
+     * Opens a timeline for writing, and first creates it without a parent if it does not exist.
+     *
+     * @param start the entry after which the first chunk begins
+     */
+    public JournalWriter begin(UUID id, TimelineOwner owner, LogPosition start, long nowMillis) throws IOException {
+        Optional<JournalWriter> existing = resume(id, owner);
+        if (existing.isPresent()) {
+            return existing.get();
+        }
+        Catalog catalog = new Catalog(
+                new Catalog.Origin(owner, nowMillis, Optional.empty()),
+                new Catalog.Retained(start, 0, List.of(), 1),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
+        return create(id, owner, JournalRecord.first(start, 0, catalog));
+    }
+
+    /**
+     * Opens a timeline for writing, and first creates it as the child of another timeline if it does not exist. The
+     * child inherits the parent's chunks and checkpoints up to an index, and its newest user table.
+     *
+     * @throws ArchiveException unless the parent is sealed and restorable at that index. An open parent would delete
+     *     the inherited objects when they expire.
+     */
+    public JournalWriter fork(UUID id, TimelineOwner owner, UUID parentId, long forkIndex, long nowMillis)
+            throws IOException {
+        Optional<JournalWriter> existing = resume(id, owner);
+        if (existing.isPresent()) {
+            return existing.get();
+        }
+        Timeline parent = require(parentId);
+        JournalHead head = parent.head();
+        if (head.seal().isEmpty() || !head.isRestorable(forkIndex)) {
+            throw new ArchiveException("The backup timeline " + parentId + " cannot be continued, because it is not "
+                    + (head.seal().isEmpty() ? "sealed." : "restorable at entry " + forkIndex + "."));
+        }
+        JournalSection section = head.sectionOf(forkIndex);
+        JournalRecord lastRecord = parent.journal().of(section).search(section, last -> last.index() >= forkIndex);
+        List<JournalSection> ancestors =
+                new ArrayList<>(head.sections().subList(0, head.sections().indexOf(section)));
+        ancestors.add(new JournalSection(section.timeline(), section.firstRecord(), lastRecord.number(), forkIndex));
+
+        Optional<Catalog.UserTable> users = Optional.empty();
+        Optional<ByteBuffer> table = parent.newestUsers();
+        if (table.isPresent()) {
+            String prefix = journal(id).layout().prefix(TimelineLayout.USERS, forkIndex);
+            users = Optional.of(new Catalog.UserTable(forkIndex, store.put(prefix, List.of(table.get()))));
+        }
+        Catalog catalog = new Catalog(
+                new Catalog.Origin(owner, nowMillis, Optional.of(new ForkPoint(parentId, forkIndex))),
+                new Catalog.Retained(head.start(), head.catalog().retained().chunkBytesBefore(), ancestors, 1),
+                head.gaps().stream()
+                        .filter(gap -> gap.resumeAfter().index() <= forkIndex)
+                        .toList(),
+                head.checkpoints().stream()
+                        .filter(checkpoint -> checkpoint.index() <= forkIndex)
+                        .toList(),
+                users,
+                Optional.empty());
+        // The checksum is left out, because a restore replaces the membership entries of the parent's log.
+        LogPosition fork = parent.positionAt(forkIndex);
+        LogPosition last = new LogPosition(forkIndex, fork.term(), fork.timeMillis(), 0);
+        return create(id, owner, JournalRecord.first(last, lastRecord.chunkBytes(), catalog));
+    }
+
+    /**
+     * Seals a timeline, so that its owner's next commit fails. If the timeline is already sealed, that seal stays.
+     *
+     * @return the final state of the timeline
+     */
+    public JournalHead seal(UUID id, Seal seal) throws IOException {
+        JournalWriter writer = new JournalWriter(require(id));
+        // On a store that overwrites, the owner's next record would replace the seal.
+        requireRejected(journal(id).create(writer.head().record()));
+        for (int attempt = 0; attempt < SEAL_ATTEMPTS_MAX; attempt++) {
+            if (writer.commitSeal(seal) != CommitResult.CONFLICT) {
+                journal(id).moveMarkerTo(writer.head().number());
+                return writer.head();
+            }
+        }
+        throw new IOException("cannot seal the backup timeline " + id + ": its owner keeps writing first");
+    }
+
+    /**
+     * Deletes the timelines that were sealed at or before the cutoff, unless a remaining timeline inherits from them.
+     * Deletes nothing while no timeline is open and restorable. A small marker of each deleted timeline remains, which
+     * continues to fence its owner.
+     *
+     * @return the number of deleted objects
+     */
+    public int deleteExpiredTimelines(long cutoffMillis) throws IOException {
+        List<JournalHead> heads = timelines().stream().map(Timeline::head).toList();
+        Set<UUID> needed = new HashSet<>();
+        for (JournalHead head : heads) {
+            if (head.seal().map(seal -> seal.timeMillis() > cutoffMillis).orElse(true)) {
+                head.sections().forEach(section -> needed.add(section.timeline()));
+            }
+        }
+        if (heads.stream()
+                .anyMatch(head -> head.seal().isEmpty() && !head.checkpoints().isEmpty())) {
+            // Newest first, so that a crash leaves no child without its ancestors.
+            for (int i = heads.size() - 1; i >= 0; i--) {
+                UUID id = heads.get(i).timeline();
+                if (!needed.contains(id)) {
+                    store.create(journal(id).layout().expiredMarker(), ByteBuffer.allocate(0));
+                }
+            }
+        }
+        int deleted = 0;
+        for (Journal journal : journals()) {
+            deleted += journal.isExpired() ? Expiry.deleteTimeline(journal) : 0;
+        }
+        return deleted;
+    }
+
+    /**
+     * Checks every timeline: the journal's hash chain, and the presence and size of every listed object.
+     *
+     * @param readContents whether to also download every object and check its hash
+     */
+    public VerificationReport verify(boolean readContents, VerificationProgress progress) throws IOException {
+        return new ArchiveVerifier(readContents, progress).verify(journals());
+    }
+
+    /** Like {@link #verify(boolean, VerificationProgress)}, for one timeline and the objects that it inherits. */
+    public VerificationReport verify(UUID id, boolean readContents, VerificationProgress progress) throws IOException {
+        return new ArchiveVerifier(readContents, progress).verify(List.of(journal(id)));
+    }
+
+    /**
+     * Writes a small object that other replicas can look for, and checks that the store does not overwrite it.
+     *
+     * @throws ArchiveException if the store ignores the create-only condition
+     */
+    public void writeProbe(UUID id) throws IOException {
+        store.create(probeKey(id), ByteBuffer.allocate(0));
+        requireRejected(store.create(probeKey(id), ByteBuffer.allocate(0)));
+    }
+
+    /**
+     * Returns whether this store has a probe.
+     *
+     * @throws MissingKeyException if the probe was written with an encryption key that is not configured here
+     */
+    public boolean hasProbe(UUID id) throws IOException {
+        return store.find(probeKey(id)).isPresent();
+    }
+
+    public void deleteProbe(UUID id) throws IOException {
+        store.delete(probeKey(id));
+    }
+
+    private JournalWriter create(UUID id, TimelineOwner owner, JournalRecord first) throws IOException {
+        Journal journal = journal(id);
+        journal.mark(0);
+        journal.create(first);
+        // Whichever writer has created record 1, the store has the valid version.
+        JournalWriter writer = resume(id, owner)
+                .orElseThrow(() -> new IOException("the store does not return the new backup timeline " + id));
+        requireRejected(journal.create(writer.head().record()));
+        journal.moveMarkerTo(writer.head().number());
+        return writer;
+    }
+
+    /** Checks the result of creating an existing object a second time, with the same content. */
+    private static void requireRejected(boolean created) throws ArchiveException {
+        if (created) {
+            throw new ArchiveException("The backup store overwrote an existing object instead of rejecting the write,"
+                    + " so two writers could corrupt the backup. Set backup.s3.createOnlyHeader to the header that"
+                    + " this store supports.");
+        }
+    }
+
+    private Timeline require(UUID id) throws IOException {
+        return timeline(id)
+                .orElseThrow(() -> new ArchiveException(
+                        "The backup of the broker group " + group + " has no timeline " + id + "."));
+    }
+
+    private static Optional<Timeline> open(Journal journal) throws IOException {
+        return journal.readHead(Optional.empty()).map(head -> new Timeline(journal, head));
+    }
+
+    private List<Journal> journals() throws IOException {
+        return store.directories(directory).stream()
+                .filter(TIMELINE_ID.asMatchPredicate())
+                .map(name -> journal(UUID.fromString(name)))
+                .toList();
+    }
+
+    private Journal journal(UUID id) {
+        return new Journal(store, new TimelineLayout(directory, id));
+    }
+
+    private String probeKey(UUID id) {
+        return directory + "probe/" + id;
+    }
+
+    /** Replaces each byte that is not safe in a file name or an S3 key with {@code =XX}. */
+    private static String escape(String name) {
+        if (name.isEmpty()) {
+            throw new IllegalArgumentException("The name of the broker group is empty.");
+        }
+        StringBuilder escaped = new StringBuilder();
+        for (byte b : name.getBytes(StandardCharsets.UTF_8)) {
+            boolean safe = b > 0 && (Character.isLetterOrDigit(b) || b == '_' || b == '-');
+            if (safe || (b == '.' && !escaped.isEmpty())) {
+                escaped.append((char) b);
+            } else {
+                escaped.append('=').append(HexFormat.of().withUpperCase().toHexDigits(b));
+            }
+        }
+        return escaped.toString();
+    }
+}

@@ -1,0 +1,92 @@
+package io.argosy.archive;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Everything about a timeline except its chunks. A journal record that changes the catalog holds a complete copy, so a
+ * reader needs only the newest such record.
+ *
+ * @param retained where the retained entries begin
+ * @param checkpoints in ascending order of their index; the chunks that each one needs are all retained
+ */
+record Catalog(
+        Origin origin,
+        Retained retained,
+        List<Gap> gaps,
+        List<Checkpoint> checkpoints,
+        Optional<UserTable> users,
+        Optional<Seal> seal) {
+
+    /** The facts that never change. */
+    record Origin(TimelineOwner owner, long createdMillis, Optional<ForkPoint> parent) {}
+
+    /**
+     * @param start the entry before the first retained entry
+     * @param chunkBytesBefore the value of {@link JournalRecord#chunkBytes()} at {@code start}
+     * @param ancestors the sections of other timelines that hold the oldest entries, oldest first
+     * @param firstRecord the first live record of this timeline's own journal
+     */
+    record Retained(LogPosition start, long chunkBytesBefore, List<JournalSection> ancestors, long firstRecord) {}
+
+    /** The newest user table, and the log index at which it was read. */
+    record UserTable(long index, ObjectRef object) {}
+
+    Catalog withGap(Gap gap) {
+        return new Catalog(origin, retained, plus(gaps, gap), checkpoints, users, seal);
+    }
+
+    Catalog withCheckpoint(Checkpoint checkpoint) {
+        return new Catalog(origin, retained, gaps, plus(checkpoints, checkpoint), users, seal);
+    }
+
+    Catalog withUsers(UserTable table) {
+        return new Catalog(origin, retained, gaps, checkpoints, Optional.of(table), seal);
+    }
+
+    Catalog withSeal(Seal newSeal) {
+        return new Catalog(origin, retained, gaps, checkpoints, users, Optional.of(newSeal));
+    }
+
+    Catalog withRetained(Retained newRetained, List<Checkpoint> keptCheckpoints) {
+        List<Gap> keptGaps = gaps.stream()
+                .filter(gap -> gap.last().index() >= newRetained.start().index())
+                .toList();
+        return new Catalog(origin, newRetained, keptGaps, keptCheckpoints, users, seal);
+    }
+
+    void encode(FieldWriter out) {
+        out.putUuid(origin.owner().groupUuid())
+                .putLong(origin.owner().recoveryEpoch())
+                .putLong(origin.createdMillis())
+                .putOptional(
+                        origin.parent(),
+                        (parent, to) -> to.putUuid(parent.timeline()).putLong(parent.index()));
+        retained.start().encode(out);
+        out.putLong(retained.chunkBytesBefore())
+                .putList(retained.ancestors(), JournalSection::encode)
+                .putLong(retained.firstRecord())
+                .putList(gaps, Gap::encode)
+                .putList(checkpoints, Checkpoint::encode)
+                .putOptional(users, (table, to) -> table.object().encode(to.putLong(table.index())))
+                .putOptional(seal, Seal::encode);
+    }
+
+    static Catalog decode(FieldReader in) {
+        return new Catalog(
+                new Origin(
+                        new TimelineOwner(in.getUuid(), in.getLong()),
+                        in.getLong(),
+                        in.getOptional(parent -> new ForkPoint(parent.getUuid(), parent.getLong()))),
+                new Retained(LogPosition.decode(in), in.getLong(), in.getList(JournalSection::decode), in.getLong()),
+                in.getList(Gap::decode),
+                in.getList(Checkpoint::decode),
+                in.getOptional(table -> new UserTable(table.getLong(), ObjectRef.decode(table))),
+                in.getOptional(Seal::decode));
+    }
+
+    private static <T> List<T> plus(List<T> list, T element) {
+        return Stream.concat(list.stream(), Stream.of(element)).toList();
+    }
+}

@@ -1,0 +1,148 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Uploads the files of a checkpoint, one piece per step, so that the caller can throttle, report and cancel. A step
+ * that fails may be repeated. Not thread-safe.
+ */
+public final class CheckpointUpload {
+
+    static final int PIECE_BYTES = 8 << 20;
+
+    private final VerifiedStore store;
+    private final String piecePrefix;
+    private final String manifestPrefix;
+    private final long index;
+    private final long neededFromIndex;
+    private final Optional<Checkpoint> base;
+    private final Deque<Path> remainingFiles = new ArrayDeque<>();
+    private final long totalBytes;
+
+    /** The pieces that are already in the store. */
+    private final Map<Sha256, ObjectRef> storedPieces = new HashMap<>();
+
+    private final List<CheckpointManifest.StateFile> doneFiles = new ArrayList<>();
+    private final List<ObjectRef> piecesOfCurrentFile = new ArrayList<>();
+    private long doneBytes;
+    private long uploadedBytes;
+    private Optional<ObjectRef> manifest = Optional.empty();
+
+    /** @param base the checkpoint whose pieces may be reused */
+    CheckpointUpload(
+            VerifiedStore store,
+            TimelineLayout layout,
+            long index,
+            long writerTerm,
+            long neededFromIndex,
+            Path directory,
+            Optional<Checkpoint> base)
+            throws IOException {
+        this.store = store;
+        this.piecePrefix = layout.prefix(TimelineLayout.STATE, index) + writerTerm + "-";
+        this.manifestPrefix = layout.prefix(TimelineLayout.MANIFEST, index) + writerTerm + "-";
+        this.index = index;
+        this.neededFromIndex = neededFromIndex;
+        this.base = base;
+        try (Stream<Path> files = Files.list(directory)) {
+            files.sorted().forEach(remainingFiles::add);
+        }
+        long bytes = 0;
+        for (Path file : remainingFiles) {
+            bytes += Files.size(file);
+        }
+        totalBytes = bytes;
+        if (base.isPresent()) {
+            for (ObjectRef piece : CheckpointManifest.read(store, base.get()).pieces()) {
+                // A piece under an older encryption key is uploaded again, so that the key can be retired.
+                if (piece.key().endsWith(store.fingerprint(piece.hash()))) {
+                    storedPieces.put(piece.hash(), piece);
+                }
+            }
+        }
+    }
+
+    /** Uploads the next piece, or finally the manifest. Returns false once the checkpoint can be committed. */
+    public boolean uploadNext() throws IOException {
+        Path file = remainingFiles.peekFirst();
+        if (file == null) {
+            if (manifest.isEmpty()) {
+                manifest = Optional.of(store.put(manifestPrefix, List.of(new CheckpointManifest(doneFiles).encode())));
+            }
+            return false;
+        }
+        try (FileChannel channel = FileChannel.open(file)) {
+            long position = (long) piecesOfCurrentFile.size() * PIECE_BYTES;
+            int length = (int) Math.max(0, Math.min(PIECE_BYTES, channel.size() - position));
+            if (length > 0) {
+                piecesOfCurrentFile.add(storePiece(ByteBuffer.wrap(LocalFiles.read(channel, position, length))));
+                doneBytes += length;
+            }
+            if (length < PIECE_BYTES) {
+                doneFiles.add(
+                        new CheckpointManifest.StateFile(file.getFileName().toString(), piecesOfCurrentFile));
+                piecesOfCurrentFile.clear();
+                remainingFiles.removeFirst();
+            }
+        }
+        return true;
+    }
+
+    public long index() {
+        return index;
+    }
+
+    public long totalBytes() {
+        return totalBytes;
+    }
+
+    /** Returns the bytes that have been uploaded, or found to be in the store already. */
+    public long doneBytes() {
+        return doneBytes;
+    }
+
+    public long uploadedBytes() {
+        return uploadedBytes;
+    }
+
+    long neededFromIndex() {
+        return neededFromIndex;
+    }
+
+    Optional<Checkpoint> base() {
+        return base;
+    }
+
+    Checkpoint toCheckpoint(LogPosition position) {
+        return new Checkpoint(
+                position,
+                neededFromIndex,
+                totalBytes,
+                uploadedBytes,
+                manifest.orElseThrow(() -> new IllegalStateException("the checkpoint upload is not complete")));
+    }
+
+    private ObjectRef storePiece(ByteBuffer bytes) throws IOException {
+        List<ByteBuffer> content = List.of(bytes);
+        Sha256 hash = Sha256.of(content);
+        ObjectRef piece = storedPieces.get(hash);
+        if (piece == null) {
+            piece = store.put(piecePrefix, content, hash);
+            storedPieces.put(hash, piece);
+            uploadedBytes += piece.contentBytes();
+        }
+        return piece;
+    }
+}

@@ -1,0 +1,53 @@
+package io.argosy.archive;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The content of a chunk object: the position of the preceding entry, the entry headers, and then the payloads. */
+record Chunk(LogPosition previous, List<ArchivedEntry> entries) {
+
+    static final int ENTRY_HEADER_BYTES = 25;
+
+    /** Returns the position of an entry of this chunk, or of the preceding entry. */
+    LogPosition positionAt(long index) {
+        return index == previous.index()
+                ? previous
+                : entries.get((int) (index - previous.index() - 1)).position();
+    }
+
+    /** Returns the content as a list of buffers, without copying the payloads. */
+    List<ByteBuffer> encode() {
+        FieldWriter headers = new FieldWriter();
+        previous.encode(headers);
+        headers.putList(
+                entries,
+                (entry, out) -> out.putLong(entry.term())
+                        .putByte(entry.type())
+                        .putLong(entry.timeMillis())
+                        .putInt(entry.payloadCrc())
+                        .putInt(entry.payload().remaining()));
+        return Stream.concat(Stream.of(headers.toBuffer()), entries.stream().map(ArchivedEntry::payload))
+                .toList();
+    }
+
+    static Chunk decode(FieldReader in) {
+        record Header(long term, byte type, long timeMillis, int payloadCrc, int payloadBytes) {}
+
+        LogPosition previous = LogPosition.decode(in);
+        List<ArchivedEntry> entries = new ArrayList<>();
+        for (Header header : in.getList(
+                row -> new Header(row.getLong(), row.getByte(), row.getLong(), row.getInt(), row.getInt()))) {
+            entries.add(new ArchivedEntry(
+                    previous.index() + 1 + entries.size(),
+                    header.term(),
+                    header.type(),
+                    header.timeMillis(),
+                    header.payloadCrc(),
+                    in.getBytes(header.payloadBytes())));
+        }
+        return new Chunk(previous, Collections.unmodifiableList(entries));
+    }
+}

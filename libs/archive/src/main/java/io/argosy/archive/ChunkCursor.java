@@ -1,0 +1,53 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+
+/** Walks through the chunks of one journal section in index order, and checks the hash chain. Not thread-safe. */
+final class ChunkCursor {
+
+    private static final int READ_AHEAD_RECORDS = 8;
+
+    private final Journal journal;
+    private final Executor executor;
+    private final Deque<Download<JournalRecord>> downloads = new ArrayDeque<>();
+    private JournalRecord record;
+
+    /** Positions the cursor at the record that holds an entry. */
+    ChunkCursor(Journal journal, JournalSection section, long index, Executor executor) throws IOException {
+        this.journal = journal.of(section);
+        this.executor = executor;
+        this.record = this.journal.search(section, last -> last.index() >= index);
+    }
+
+    UUID timeline() {
+        return journal.layout().timeline();
+    }
+
+    /**
+     * Returns the chunk that holds an entry. The index must not be lower than in the previous call. The cursor must
+     * not be used again after an exception.
+     *
+     * @param section the current extent of the section, which must hold the entry
+     */
+    ChunkRef chunkOf(long index, JournalSection section) throws IOException {
+        while (record.last().index() < index && record.number() < section.lastRecord()) {
+            while (downloads.size() < READ_AHEAD_RECORDS && record.number() + downloads.size() < section.lastRecord()) {
+                long number = record.number() + downloads.size() + 1;
+                downloads.add(new Download<>(executor, () -> journal.read(number)));
+            }
+            JournalRecord next = downloads.removeFirst().await();
+            journal.checkChain(record, next);
+            record = next;
+        }
+        for (ChunkRef chunk : record.chunks()) {
+            if (chunk.previous().index() < index && index <= chunk.last().index()) {
+                return chunk;
+            }
+        }
+        throw new DamagedObjectException(journal.layout().record(record.number()), "does not list entry " + index);
+    }
+}

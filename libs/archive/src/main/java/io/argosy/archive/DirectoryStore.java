@@ -1,0 +1,216 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+
+/**
+ * Stores each object as a file below a directory, which may be on a network file system. An object is written and
+ * fsynced under a temporary name and then hard-linked to its key. The link is atomic and fails if the key exists.
+ */
+public final class DirectoryStore implements ObjectStore {
+
+    private static final String INCOMING = ".incoming";
+    /** The age at which a temporary file is taken to be left over from a crash. */
+    private static final Duration ABANDONED_AFTER = Duration.ofDays(1);
+
+    /** No segment starts with a dot, so a key cannot leave the root or name a temporary file. */
+    private static final Pattern KEY = Pattern.compile("([^./\\\\][^/\\\\]*(/|$))*");
+
+    private final Path root;
+    private final AtomicBoolean incomingCleaned = new AtomicBoolean();
+
+    /** Creates a store in a directory. The first write creates the directory if necessary. */
+    public DirectoryStore(Path root) {
+        this.root = root.toAbsolutePath();
+    }
+
+    @Override
+    public boolean create(String key, byte[] content) throws IOException {
+        Path file = pathOf(key);
+        Path directory = pathOf(key.substring(0, key.lastIndexOf('/') + 1));
+        Path incoming = root.resolve(INCOMING);
+        // The name only has to differ between processes. It never becomes visible through this interface.
+        Path temporary = incoming.resolve(UUID.randomUUID().toString());
+        try {
+            createDirectory(incoming);
+            createDirectory(directory);
+            try {
+                try (FileChannel channel =
+                        FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+                    LocalFiles.write(channel, 0, ByteBuffer.wrap(content));
+                    channel.force(true);
+                }
+                if (!incomingCleaned.getAndSet(true)) {
+                    deleteAbandoned(incoming, Files.getLastModifiedTime(temporary));
+                }
+                boolean created = link(file, temporary);
+                // Also if the file exists: the process that linked it may have crashed before its own fsync.
+                LocalFiles.syncDirectory(directory);
+                return created;
+            } finally {
+                Files.deleteIfExists(temporary);
+            }
+        } catch (AccessDeniedException e) {
+            throw permissionDenied(e);
+        }
+    }
+
+    @Override
+    public Optional<byte[]> get(String key, long position, int length) throws IOException {
+        try (FileChannel channel = FileChannel.open(pathOf(key))) {
+            int available = (int) Math.min(length, Math.max(0, channel.size() - position));
+            return Optional.of(LocalFiles.read(channel, position, available));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        } catch (AccessDeniedException e) {
+            throw permissionDenied(e);
+        }
+    }
+
+    @Override
+    public List<ListedObject> list(String directory, String afterKey, int limit) throws IOException {
+        List<ListedObject> page = new ArrayList<>();
+        String after = afterKey;
+        while (page.size() < limit) {
+            int wanted = limit - page.size();
+            SortedSet<String> keys = firstKeys(directory, after, wanted);
+            for (String key : keys) {
+                attributesOf(root.resolve(key))
+                        .filter(BasicFileAttributes::isRegularFile)
+                        .ifPresent(file -> page.add(new ListedObject(key, file.size())));
+            }
+            if (keys.size() < wanted) {
+                break;
+            }
+            after = keys.last();
+        }
+        return page;
+    }
+
+    @Override
+    public List<String> listDirectories(String directory) throws IOException {
+        return firstKeys(directory, "", Integer.MAX_VALUE).stream()
+                .filter(key -> Files.isDirectory(root.resolve(key)))
+                .map(key -> key.substring(directory.length()))
+                .toList();
+    }
+
+    @Override
+    public void delete(String key) throws IOException {
+        try {
+            Files.deleteIfExists(pathOf(key));
+        } catch (AccessDeniedException e) {
+            throw permissionDenied(e);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "file:" + root;
+    }
+
+    private Path pathOf(String key) {
+        if (!KEY.matcher(key).matches()) {
+            throw new IllegalArgumentException("invalid object key '" + key + "'");
+        }
+        return root.resolve(key);
+    }
+
+    /** Returns the lowest keys after a key, with memory for no more than {@code limit} of them. */
+    private SortedSet<String> firstKeys(String directory, String afterKey, int limit) throws IOException {
+        TreeSet<String> keys = new TreeSet<>();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(pathOf(directory))) {
+            for (Path file : files) {
+                String name = file.getFileName().toString();
+                String key = directory + name;
+                if (!name.startsWith(".") && key.compareTo(afterKey) > 0 && keys.add(key) && keys.size() > limit) {
+                    keys.pollLast();
+                }
+            }
+        } catch (NoSuchFileException e) {
+            return new TreeSet<>();
+        } catch (AccessDeniedException e) {
+            throw permissionDenied(e);
+        } catch (NotDirectoryException e) {
+            throw new IOException(e.getFile() + " is not a directory", e);
+        } catch (DirectoryIteratorException e) {
+            throw new IOException("cannot list " + pathOf(directory), e);
+        }
+        return keys;
+    }
+
+    private static boolean link(Path file, Path temporary) throws IOException {
+        try {
+            Files.createLink(file, temporary);
+            return true;
+        } catch (FileAlreadyExistsException e) {
+            return false;
+        } catch (FileSystemException e) {
+            throw new IOException(
+                    "cannot create a hard link, which a backup directory must support: " + e.getMessage(), e);
+        }
+    }
+
+    private static void createDirectory(Path directory) throws IOException {
+        Path parent = directory.getParent();
+        if (parent == null || Files.isDirectory(directory)) {
+            return;
+        }
+        createDirectory(parent);
+        try {
+            Files.createDirectories(directory);
+        } catch (FileAlreadyExistsException e) {
+            throw new IOException(directory + " is not a directory", e);
+        }
+        LocalFiles.syncDirectory(parent);
+    }
+
+    private static void deleteAbandoned(Path incoming, FileTime now) throws IOException {
+        Instant cutoff = now.toInstant().minus(ABANDONED_AFTER);
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(incoming)) {
+            for (Path file : files) {
+                if (attributesOf(file)
+                        .filter(found -> found.lastModifiedTime().toInstant().isBefore(cutoff))
+                        .isPresent()) {
+                    Files.deleteIfExists(file);
+                }
+            }
+        }
+    }
+
+    private static Optional<BasicFileAttributes> attributesOf(Path file) throws IOException {
+        try {
+            return Optional.of(Files.readAttributes(file, BasicFileAttributes.class));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The message of an {@code AccessDeniedException} is only a path. */
+    private static IOException permissionDenied(AccessDeniedException cause) {
+        return new IOException("permission denied: " + cause.getFile(), cause);
+    }
+}

@@ -1,0 +1,132 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the entries of a timeline in order, one chunk per call. Its memory is bounded by the read-ahead, whatever the
+ * size of the archive. After an exception, the next call continues at the same entry. Not thread-safe.
+ */
+public final class EntryReader {
+
+    private static final int READ_AHEAD_CHUNKS = 16;
+    private static final long READ_AHEAD_BYTES = 3L * ChunkBuilder.TARGET_BYTES;
+
+    /** The result of {@link EntryReader#next()}. */
+    public sealed interface Result {}
+
+    /** At least one entry, and the entry that precedes the first. */
+    public record Entries(LogPosition previous, List<ArchivedEntry> entries) implements Result {}
+
+    /** The whole range has been read. */
+    public record Finished() implements Result {}
+
+    /** Every archived entry has been read. A later call may find more. */
+    public record UpToDate() implements Result {}
+
+    /** Every archived entry has been read, and no more will follow. */
+    public record Sealed(Seal seal) implements Result {}
+
+    /** The next entry is in a gap or has expired. Reading can continue only from a later checkpoint. */
+    public record Unavailable(long index) implements Result {}
+
+    /** A chunk that is being downloaded, and the index range to take from it. */
+    private record Pending(long fromIndex, long toIndex, int sizeBytes, Download<Chunk> download) {}
+
+    private final Timeline timeline;
+    private final long toIndex;
+    private final Executor executor;
+    private final Deque<Pending> pending = new ArrayDeque<>();
+    private @Nullable ChunkCursor cursor;
+    /** The first entry that is neither returned nor pending. */
+    private long requestIndex;
+
+    EntryReader(Timeline timeline, long fromIndex, long toIndex, Executor executor) {
+        this.timeline = timeline;
+        this.requestIndex = fromIndex;
+        this.toIndex = toIndex;
+        this.executor = executor;
+    }
+
+    /** Returns the next entries, or why there are none. At the end of the known entries, it polls the store once. */
+    public Result next() throws IOException {
+        try {
+            return read();
+        } catch (IOException e) {
+            rewind();
+            if (e instanceof DamagedObjectException
+                    && requestIndex <= timeline.refresh().start().index()) {
+                return new Unavailable(requestIndex);
+            }
+            throw e;
+        }
+    }
+
+    private Result read() throws IOException {
+        JournalHead head = timeline.head();
+        requestChunks(head);
+        if (pending.isEmpty()
+                && requestIndex <= toIndex
+                && requestIndex > head.last().index()) {
+            head = timeline.refresh();
+            requestChunks(head);
+        }
+        Pending first = pending.peekFirst();
+        if (first != null) {
+            Chunk chunk = first.download().await();
+            pending.removeFirst();
+            long firstIndex = chunk.previous().index() + 1;
+            return new Entries(
+                    chunk.positionAt(first.fromIndex() - 1),
+                    chunk.entries()
+                            .subList((int) (first.fromIndex() - firstIndex), (int) (first.toIndex() - firstIndex + 1)));
+        }
+        if (requestIndex > toIndex) {
+            return new Finished();
+        }
+        if (requestIndex <= head.last().index()) {
+            return new Unavailable(requestIndex);
+        }
+        return head.seal().<Result>map(Sealed::new).orElseGet(UpToDate::new);
+    }
+
+    private void requestChunks(JournalHead head) throws IOException {
+        while (requestIndex <= toIndex
+                && head.holds(requestIndex, requestIndex, head.gaps())
+                && pending.size() < READ_AHEAD_CHUNKS
+                && pending.stream().mapToLong(Pending::sizeBytes).sum() < READ_AHEAD_BYTES) {
+            JournalSection section = head.sectionOf(requestIndex);
+            ChunkRef chunk;
+            try {
+                if (cursor == null || !cursor.timeline().equals(section.timeline())) {
+                    cursor = new ChunkCursor(timeline.journal(), section, requestIndex, executor);
+                }
+                chunk = cursor.chunkOf(requestIndex, section);
+            } catch (IOException e) {
+                if (pending.isEmpty()) {
+                    throw e;
+                }
+                // The caller first gets the entries before the failure. A later call repeats the failed read.
+                cursor = null;
+                return;
+            }
+            long lastIndex = Math.min(chunk.last().index(), Math.min(section.lastIndex(), toIndex));
+            Download<Chunk> download = new Download<>(executor, () -> timeline.readChunk(chunk));
+            pending.add(new Pending(requestIndex, lastIndex, chunk.object().contentBytes(), download));
+            requestIndex = lastIndex + 1;
+        }
+    }
+
+    private void rewind() {
+        if (!pending.isEmpty()) {
+            requestIndex = pending.getFirst().fromIndex();
+        }
+        pending.forEach(chunk -> chunk.download().cancel());
+        pending.clear();
+        cursor = null;
+    }
+}

@@ -1,0 +1,204 @@
+package io.argosy.archive;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.zip.CRC32C;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The outer format of every object: a header, then the content in blocks that each end with a tag. The tag is that of
+ * AES-256-GCM, or a checksum if the object is not encrypted. It covers the header, the object's key and the block's
+ * number, so a block is valid in only one place of one object.
+ */
+final class Envelope {
+
+    static final int HEADER_BYTES = 56;
+
+    private static final int MAGIC = 0x41524742;
+    private static final int VERSION = 1;
+    private static final int SALT_POSITION = 20;
+    private static final int CRC_POSITION = 52;
+    private static final int BLOCK_BYTES = 64 << 10;
+    private static final int TAG_BYTES = 16;
+
+    private Envelope() {}
+
+    /** Returns the size of the object that holds this much content. Empty content has one block. */
+    static long storedBytes(long contentBytes) {
+        return HEADER_BYTES + contentBytes + TAG_BYTES * blocks(contentBytes);
+    }
+
+    /**
+     * Returns the object for some content. The salt is derived from the object's key and the content's hash. Equal
+     * input therefore gives equal bytes, and different input never shares an AES key.
+     */
+    static byte[] wrap(String key, List<ByteBuffer> content, Sha256 hash, ArchiveKeys.Key master) {
+        long contentBytes = content.stream().mapToLong(ByteBuffer::remaining).sum();
+        if (storedBytes(contentBytes) > ObjectStore.OBJECT_BYTES_MAX) {
+            throw new IllegalArgumentException("the object " + key + " would have " + contentBytes + " bytes");
+        }
+        byte[] stored = new byte[(int) storedBytes(contentBytes)];
+        ByteBuffer.wrap(stored)
+                .putInt(MAGIC)
+                .putInt(VERSION)
+                .putInt((int) contentBytes)
+                .putLong(master.id)
+                .put(master.derive("salt " + key, hash.bytes()))
+                .putInt(crcOf(stored, CRC_POSITION));
+
+        BlockCipher cipher = new BlockCipher(key, stored, master);
+        byte[] block = new byte[(int) Math.min(BLOCK_BYTES, contentBytes)];
+        Iterator<ByteBuffer> parts = content.iterator();
+        ByteBuffer part = ByteBuffer.allocate(0);
+        for (int number = 0; number < blocks(contentBytes); number++) {
+            int length = lengthOf(number, contentBytes);
+            for (int filled = 0; filled < length; ) {
+                if (!part.hasRemaining()) {
+                    part = parts.next().duplicate();
+                }
+                int count = Math.min(part.remaining(), length - filled);
+                part.get(block, filled, count);
+                filled += count;
+            }
+            cipher.encrypt(number, block, length, stored);
+        }
+        return stored;
+    }
+
+    /** Checks an object and returns its content, which overwrites the start of the array. */
+    static ByteBuffer unwrap(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
+        ByteBuffer header = ByteBuffer.wrap(stored);
+        if (stored.length < HEADER_BYTES) {
+            throw new DamagedObjectException(key, "is truncated to " + stored.length + " bytes");
+        }
+        if (header.getInt() != MAGIC) {
+            throw new DamagedObjectException(key, "does not start like an Argosy backup object");
+        }
+        if (header.getInt(CRC_POSITION) != crcOf(stored, CRC_POSITION)) {
+            throw new DamagedObjectException(key, "has a corrupt header");
+        }
+        int version = header.getInt();
+        if (version != VERSION) {
+            throw new ArchiveException("The backup object " + key + " has the format version " + version
+                    + ", but this version of Argosy reads only version " + VERSION + ". Upgrade Argosy.");
+        }
+        int contentBytes = header.getInt();
+        if (contentBytes < 0 || storedBytes(contentBytes) != stored.length) {
+            throw wrongSize(key, stored.length, storedBytes(contentBytes));
+        }
+
+        BlockCipher cipher = new BlockCipher(key, stored, keys.find(header.getLong(), key));
+        byte[] block = new byte[Math.min(BLOCK_BYTES, contentBytes)];
+        for (int number = 0; number < blocks(contentBytes); number++) {
+            int length = lengthOf(number, contentBytes);
+            if (!cipher.decrypt(number, stored, length, block)) {
+                throw new DamagedObjectException(
+                        key,
+                        "fails its integrity check in block " + number
+                                + ": it was altered, or copied from another name");
+            }
+            System.arraycopy(block, 0, stored, number * BLOCK_BYTES, length);
+        }
+        return ByteBuffer.wrap(stored).slice(0, contentBytes);
+    }
+
+    static DamagedObjectException wrongSize(String key, long actualBytes, long expectedBytes) {
+        return new DamagedObjectException(key, "has " + actualBytes + " bytes instead of " + expectedBytes);
+    }
+
+    private static long blocks(long contentBytes) {
+        return Math.max(1, (contentBytes + BLOCK_BYTES - 1) / BLOCK_BYTES);
+    }
+
+    private static int lengthOf(int block, long contentBytes) {
+        return (int) Math.min(BLOCK_BYTES, contentBytes - (long) block * BLOCK_BYTES);
+    }
+
+    private static int positionOf(int block) {
+        return HEADER_BYTES + block * (BLOCK_BYTES + TAG_BYTES);
+    }
+
+    private static int crcOf(byte[] bytes, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, length);
+        return (int) crc.getValue();
+    }
+
+    /** Encrypts and decrypts the blocks of one object. */
+    private static final class BlockCipher {
+        /** The hash of the header and the object's key. */
+        private final byte[] identity;
+
+        private final SecretKeySpec objectKey;
+        /** Null if the object is not encrypted. */
+        private final @Nullable Cipher aes;
+
+        BlockCipher(String key, byte[] stored, ArchiveKeys.Key master) {
+            identity = Sha256.of(List.of(ByteBuffer.wrap(stored, 0, HEADER_BYTES), StandardCharsets.UTF_8.encode(key)))
+                    .bytes();
+            objectKey = new SecretKeySpec(
+                    master.derive("object", Arrays.copyOfRange(stored, SALT_POSITION, CRC_POSITION)), "AES");
+            try {
+                aes = master.encrypts() ? Cipher.getInstance("AES/GCM/NoPadding") : null;
+            } catch (GeneralSecurityException e) {
+                throw new IllegalStateException("this JVM lacks AES-GCM", e);
+            }
+        }
+
+        void encrypt(int number, byte[] block, int length, byte[] stored) {
+            int position = positionOf(number);
+            if (aes == null) {
+                System.arraycopy(block, 0, stored, position, length);
+                System.arraycopy(checksumTag(number, block, length), 0, stored, position + length, TAG_BYTES);
+                return;
+            }
+            try {
+                start(aes, Cipher.ENCRYPT_MODE, number);
+                aes.doFinal(block, 0, length, stored, position);
+            } catch (GeneralSecurityException e) {
+                throw new IllegalStateException("AES-GCM failed", e);
+            }
+        }
+
+        /** Returns false if the tag does not match. */
+        boolean decrypt(int number, byte[] stored, int length, byte[] block) {
+            int position = positionOf(number);
+            if (aes == null) {
+                System.arraycopy(stored, position, block, 0, length);
+                int tag = position + length;
+                return Arrays.equals(checksumTag(number, block, length), 0, TAG_BYTES, stored, tag, tag + TAG_BYTES);
+            }
+            try {
+                start(aes, Cipher.DECRYPT_MODE, number);
+                aes.doFinal(stored, position, length + TAG_BYTES, block, 0);
+                return true;
+            } catch (AEADBadTagException e) {
+                return false;
+            } catch (GeneralSecurityException e) {
+                throw new IllegalStateException("AES-GCM failed", e);
+            }
+        }
+
+        private void start(Cipher cipher, int mode, int number) throws GeneralSecurityException {
+            byte[] nonce = ByteBuffer.allocate(12).putInt(8, number).array();
+            cipher.init(mode, objectKey, new GCMParameterSpec(8 * TAG_BYTES, nonce));
+            cipher.updateAAD(identity);
+        }
+
+        private byte[] checksumTag(int number, byte[] block, int length) {
+            return ByteBuffer.allocate(TAG_BYTES)
+                    .put(identity, 0, 8)
+                    .putInt(number)
+                    .putInt(crcOf(block, length))
+                    .array();
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/**
+ * Decides what a timeline still needs, and deletes the rest.
+ *
+ * <p>Deletion uses no clock. The key of an object contains a log index or a record number, and the journal accepts only
+ * increasing ones. An unlisted object whose number the journal has passed can therefore never be committed.
+ */
+final class Expiry {
+
+    private Expiry() {}
+
+    /** Returns the catalog that keeps the newest checkpoint at or before the cutoff, and everything later. */
+    static Catalog plan(Journal journal, JournalHead head, long cutoffMillis) throws IOException {
+        List<Checkpoint> kept = head.checkpoints();
+        while (kept.size() > 1 && kept.get(1).position().timeMillis() <= cutoffMillis) {
+            kept = kept.subList(1, kept.size());
+        }
+        if (kept.size() == head.checkpoints().size()) {
+            return head.catalog();
+        }
+        // The entry before the first needed one is kept too, because a restored log starts with its term.
+        long keepIndex =
+                kept.stream().mapToLong(Checkpoint::neededFromIndex).min().orElseThrow() - 1;
+        if (keepIndex <= head.start().index()) {
+            return head.catalog().withRetained(head.catalog().retained(), List.copyOf(kept));
+        }
+        JournalSection section = head.sectionOf(keepIndex);
+        JournalRecord first = journal.of(section).search(section, last -> last.index() >= keepIndex);
+        List<JournalSection> sections = new ArrayList<>(head.sections());
+        sections.subList(0, sections.indexOf(section)).clear();
+        sections.set(
+                0, new JournalSection(section.timeline(), first.number(), section.lastRecord(), section.lastIndex()));
+        JournalSection own = sections.remove(sections.size() - 1);
+        return head.catalog()
+                .withRetained(
+                        new Catalog.Retained(
+                                first.start(), first.chunkBytesAtStart(), List.copyOf(sections), own.firstRecord()),
+                        List.copyOf(kept));
+    }
+
+    static int deleteGarbage(Journal journal, JournalHead head, int objectsMax) throws IOException {
+        // An older marker could name a record that is about to be deleted.
+        journal.moveMarkerTo(head.number());
+        Sweep sweep = new Sweep(journal, objectsMax);
+        sweep.deleteUpTo(TimelineLayout.JOURNAL, head.catalog().retained().firstRecord() - 1, Set.of());
+        sweep.deleteUpTo(TimelineLayout.LOG, head.start().index(), Set.of());
+        sweep.deleteUpTo(TimelineLayout.USERS, head.usersIndex().orElse(0) - 1, Set.of());
+        if (sweep.deleted < objectsMax && !head.checkpoints().isEmpty()) {
+            Set<String> live = new HashSet<>();
+            for (Checkpoint checkpoint : head.checkpoints()) {
+                live.add(checkpoint.manifest().key());
+                CheckpointManifest.read(journal.store(), checkpoint).pieces().forEach(piece -> live.add(piece.key()));
+            }
+            long newestIndex =
+                    head.checkpoints().get(head.checkpoints().size() - 1).index();
+            sweep.deleteUpTo(TimelineLayout.MANIFEST, newestIndex, live);
+            sweep.deleteUpTo(TimelineLayout.STATE, newestIndex, live);
+        }
+        return sweep.deleted;
+    }
+
+    /** Deletes every object of a timeline except its expiry marker, and returns their number. */
+    static int deleteTimeline(Journal journal) throws IOException {
+        Sweep sweep = new Sweep(journal, Integer.MAX_VALUE);
+        for (String kind : journal.store().directories(journal.layout().root())) {
+            sweep.deleteUpTo(kind, Long.MAX_VALUE, Set.of());
+        }
+        return sweep.deleted;
+    }
+
+    /** Deletes a limited number of objects. Leaves alone any file whose name is not one of the archive's. */
+    private static final class Sweep {
+        private final Journal journal;
+        private final int objectsMax;
+        private int deleted;
+
+        Sweep(Journal journal, int objectsMax) {
+            this.journal = journal;
+            this.objectsMax = objectsMax;
+        }
+
+        /** Deletes the objects of a directory that are not live, until one has a higher number. */
+        void deleteUpTo(String kind, long numberMax, Set<String> live) throws IOException {
+            VerifiedStore.Listing listing =
+                    journal.store().list(journal.layout().directory(kind));
+            while (deleted < objectsMax && listing.peek().isPresent()) {
+                String key = listing.next().orElseThrow().key();
+                OptionalLong number = TimelineLayout.numberOf(key);
+                if (number.isPresent() && number.getAsLong() > numberMax) {
+                    return;
+                }
+                if (number.isPresent() && !live.contains(key)) {
+                    journal.store().delete(key);
+                    deleted++;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,222 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+
+/**
+ * Reads and writes the records of one timeline's journal.
+ *
+ * <p>After each record, the writer creates a <em>head marker</em> with the same number and then deletes the older
+ * markers. The marker lets a reader find the newest record without listing the journal, and shows if that record has
+ * been deleted. A crash may leave the marker behind the journal, so readers also look for the records after it.
+ */
+final class Journal {
+
+    /** The number of consecutive damaged records that a search passes over. */
+    private static final int DAMAGED_RECORDS_MAX = 64;
+
+    private final VerifiedStore store;
+    private final TimelineLayout layout;
+
+    Journal(VerifiedStore store, TimelineLayout layout) {
+        this.store = store;
+        this.layout = layout;
+    }
+
+    VerifiedStore store() {
+        return store;
+    }
+
+    TimelineLayout layout() {
+        return layout;
+    }
+
+    Journal of(JournalSection section) {
+        return new Journal(store, layout.sibling(section.timeline()));
+    }
+
+    /** Creates a record, or returns false if its number is taken. */
+    boolean create(JournalRecord record) throws IOException {
+        return store.create(layout.record(record.number()), record.encode());
+    }
+
+    /** Creates the head marker of an existing record, or marker 0 before the first record. */
+    void mark(long number) throws IOException {
+        store.create(layout.headMarker(number), ByteBuffer.allocate(0));
+    }
+
+    /** Makes sure that a record or a later one has a head marker, and deletes the older markers. */
+    void moveMarkerTo(long number) throws IOException {
+        List<Long> markers = markers();
+        if (markers.stream().noneMatch(marker -> marker >= number)) {
+            mark(number);
+        }
+        for (long marker : markers) {
+            if (marker < number) {
+                store.delete(layout.headMarker(marker));
+            }
+        }
+    }
+
+    /** Returns the numbers of the head markers in ascending order. */
+    List<Long> markers() throws IOException {
+        List<Long> numbers = new ArrayList<>();
+        forEachNumber(TimelineLayout.HEAD, numbers::add);
+        return numbers;
+    }
+
+    Optional<JournalRecord> find(long number) throws IOException {
+        String key = layout.record(number);
+        Optional<ByteBuffer> content = store.find(key);
+        return content.isEmpty()
+                ? Optional.empty()
+                : Optional.of(FieldReader.decode(key, content.get(), JournalRecord::decode));
+    }
+
+    JournalRecord read(long number) throws IOException {
+        return find(number)
+                .orElseThrow(() -> new DamagedObjectException(layout.record(number), DamagedObjectException.MISSING));
+    }
+
+    /** Throws unless a record was written as the successor of another record. */
+    void checkChain(JournalRecord previous, JournalRecord next) throws DamagedObjectException {
+        if (!next.previousHash().equals(previous.hash())) {
+            throw chainBroken(previous.number(), next.number());
+        }
+    }
+
+    /**
+     * Reads the newest record and its catalog.
+     *
+     * @param known an earlier result, which saves requests if the journal has not grown much
+     * @return empty if the timeline has no record
+     */
+    Optional<JournalHead> readHead(Optional<JournalHead> known) throws IOException {
+        long hint = newestNumberHint();
+        while (true) {
+            try {
+                checkNotExpired();
+                return readHeadFrom(hint, known);
+            } catch (DamagedObjectException e) {
+                // If the journal has grown meanwhile, the record may have expired.
+                long newHint = newestNumberHint();
+                if (newHint <= hint) {
+                    checkNotExpired();
+                    throw e;
+                }
+                hint = newHint;
+            }
+        }
+    }
+
+    boolean isExpired() throws IOException {
+        return store.exists(layout.expiredMarker());
+    }
+
+    /**
+     * Returns the first record of a section whose last entry fulfils a condition, by binary search. The condition must
+     * hold for the last record, and for every record after one for which it holds. Damaged records fail the search
+     * only if the result may be one of them.
+     */
+    JournalRecord search(JournalSection section, Predicate<LogPosition> condition) throws IOException {
+        long low = section.firstRecord();
+        long high = section.lastRecord();
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            Optional<JournalRecord> probe = firstIntact(middle, high);
+            if (probe.isEmpty() || condition.test(probe.get().last())) {
+                high = middle;
+            } else {
+                low = Math.min(high, probe.get().number() + 1);
+            }
+        }
+        try {
+            return read(low);
+        } catch (DamagedObjectException e) {
+            return firstIntact(low + 1, section.lastRecord())
+                    .filter(record -> !condition.test(record.start()))
+                    .orElseThrow(() -> e);
+        }
+    }
+
+    private Optional<JournalRecord> firstIntact(long from, long to) throws IOException {
+        for (long number = from; number <= to; number++) {
+            try {
+                return Optional.of(read(number));
+            } catch (DamagedObjectException e) {
+                if (number - from >= DAMAGED_RECORDS_MAX) {
+                    throw e;
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<JournalHead> readHeadFrom(long hint, Optional<JournalHead> known) throws IOException {
+        JournalHead head;
+        if (known.isPresent() && known.get().number() >= hint - 1) {
+            head = known.get();
+        } else {
+            Optional<JournalRecord> record = hint == 0 ? find(1) : Optional.of(read(hint));
+            if (record.isEmpty()) {
+                return Optional.empty();
+            }
+            head = new JournalHead(layout.timeline(), record.get(), catalogOf(record.get()));
+        }
+        while (true) {
+            long number = head.number() + 1;
+            Optional<JournalRecord> next = number <= hint ? Optional.of(read(number)) : find(number);
+            if (next.isEmpty()) {
+                return Optional.of(head);
+            }
+            checkChain(head.record(), next.get());
+            head = head.after(next.get());
+        }
+    }
+
+    private Catalog catalogOf(JournalRecord record) throws IOException {
+        if (record.catalog().isPresent()) {
+            return record.catalog().get();
+        }
+        JournalRecord holder = read(record.catalogNumber());
+        return holder.catalog()
+                .filter(catalog -> holder.hash().equals(record.catalogHash()))
+                .orElseThrow(() -> chainBroken(holder.number(), record.number()));
+    }
+
+    /** Returns the newest marker, or the newest record if the markers have been deleted, or 0. */
+    private long newestNumberHint() throws IOException {
+        List<Long> markers = markers();
+        if (!markers.isEmpty()) {
+            return markers.get(markers.size() - 1);
+        }
+        AtomicLong newest = new AtomicLong();
+        forEachNumber(TimelineLayout.JOURNAL, newest::set);
+        return newest.get();
+    }
+
+    private void forEachNumber(String kind, LongConsumer action) throws IOException {
+        VerifiedStore.Listing listing = store.list(layout.directory(kind));
+        for (var object = listing.next(); object.isPresent(); object = listing.next()) {
+            TimelineLayout.numberOf(object.get().key()).ifPresent(action);
+        }
+    }
+
+    private void checkNotExpired() throws IOException {
+        if (isExpired()) {
+            throw new ExpiredTimelineException(layout.timeline());
+        }
+    }
+
+    private DamagedObjectException chainBroken(long earlier, long later) {
+        return new DamagedObjectException(
+                layout.record(later),
+                "does not continue " + layout.record(earlier) + ": one of the two comes from another backup");
+    }
+}

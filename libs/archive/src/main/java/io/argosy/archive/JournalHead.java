@@ -1,0 +1,164 @@
+package io.argosy.archive;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/** The state of a timeline as of one journal record. Immutable. */
+public final class JournalHead {
+
+    private final UUID timeline;
+    private final JournalRecord record;
+    private final Catalog catalog;
+
+    JournalHead(UUID timeline, JournalRecord record, Catalog catalog) {
+        this.timeline = timeline;
+        this.record = record;
+        this.catalog = catalog;
+    }
+
+    public UUID timeline() {
+        return timeline;
+    }
+
+    public TimelineOwner owner() {
+        return catalog.origin().owner();
+    }
+
+    public long createdMillis() {
+        return catalog.origin().createdMillis();
+    }
+
+    public Optional<ForkPoint> parent() {
+        return catalog.origin().parent();
+    }
+
+    /** Returns the number of the newest journal record. */
+    public long number() {
+        return record.number();
+    }
+
+    /** Returns when the newest journal record was written, by its writer's clock. */
+    public long writtenMillis() {
+        return record.writtenMillis();
+    }
+
+    /** Returns the entry before the first retained entry. */
+    public LogPosition start() {
+        return catalog.retained().start();
+    }
+
+    /** Returns the entry after which the next chunk must begin. */
+    public LogPosition last() {
+        return record.last();
+    }
+
+    public Optional<Seal> seal() {
+        return catalog.seal();
+    }
+
+    /** Returns the gaps after {@link #start()}, oldest first. */
+    public List<Gap> gaps() {
+        return catalog.gaps();
+    }
+
+    /** Returns the retained checkpoints, oldest first. Each is restorable. */
+    public List<Checkpoint> checkpoints() {
+        return catalog.checkpoints();
+    }
+
+    /** Returns the log index of the newest archived user table, or empty if there is none. */
+    public OptionalLong usersIndex() {
+        return catalog.users().stream().mapToLong(Catalog.UserTable::index).findFirst();
+    }
+
+    /** Returns the restorable periods, oldest first. */
+    public List<RestorablePeriod> periods() {
+        return periods(checkpoints(), gaps());
+    }
+
+    /** Returns whether a restore can end at this index. */
+    public boolean isRestorable(long index) {
+        return periods().stream()
+                .anyMatch(period ->
+                        period.from().index() <= index && index <= period.to().index());
+    }
+
+    /** Returns the approximate size of the retained chunks and checkpoints, including inherited ones. */
+    public long sizeBytes() {
+        long bytes = record.chunkBytes() - catalog.retained().chunkBytesBefore();
+        List<Checkpoint> checkpoints = checkpoints();
+        for (int i = 0; i < checkpoints.size(); i++) {
+            bytes +=
+                    i == 0 ? checkpoints.get(i).sizeBytes() : checkpoints.get(i).addedBytes();
+        }
+        return bytes;
+    }
+
+    @Override
+    public String toString() {
+        return "timeline " + timeline + " at record " + number() + ", entry " + last().index();
+    }
+
+    /** Returns the periods that some checkpoints make restorable if the entries of some gaps are missing. */
+    List<RestorablePeriod> periods(List<Checkpoint> checkpoints, List<Gap> gaps) {
+        List<RestorablePeriod> periods = new ArrayList<>();
+        long coveredIndex = -1;
+        for (Checkpoint checkpoint : checkpoints) {
+            if (checkpoint.index() > coveredIndex && holds(checkpoint.neededFromIndex(), checkpoint.index(), gaps)) {
+                LogPosition end = endOfRun(checkpoint.index(), gaps);
+                periods.add(new RestorablePeriod(checkpoint.position(), end));
+                coveredIndex = end.index();
+            }
+        }
+        return periods;
+    }
+
+    /** Returns whether no entry of an index range is expired, in a gap or yet to be archived. */
+    boolean holds(long fromIndex, long toIndex, List<Gap> gaps) {
+        return fromIndex > start().index()
+                && toIndex <= last().index()
+                && gaps.stream()
+                        .noneMatch(gap -> gap.last().index() < toIndex
+                                && gap.resumeAfter().index() >= fromIndex);
+    }
+
+    /** Returns the last entry before the first gap that follows an index, or the last entry of the timeline. */
+    LogPosition endOfRun(long index, List<Gap> gaps) {
+        return gaps.stream()
+                .map(Gap::last)
+                .filter(end -> end.index() >= index)
+                .min(Comparator.comparingLong(LogPosition::index))
+                .orElse(last());
+    }
+
+    /** Returns the inherited sections, followed by the section of this timeline's own journal. */
+    List<JournalSection> sections() {
+        List<JournalSection> sections = new ArrayList<>(catalog.retained().ancestors());
+        sections.add(new JournalSection(timeline, catalog.retained().firstRecord(), number(), last().index()));
+        return sections;
+    }
+
+    /** Returns the section that holds an entry, which must not be after {@link #last()}. */
+    JournalSection sectionOf(long index) {
+        return sections().stream()
+                .filter(section -> index <= section.lastIndex())
+                .findFirst()
+                .orElseThrow();
+    }
+
+    JournalHead after(JournalRecord next) {
+        return new JournalHead(timeline, next, next.catalog().orElse(catalog));
+    }
+
+    JournalRecord record() {
+        return record;
+    }
+
+    Catalog catalog() {
+        return catalog;
+    }
+}

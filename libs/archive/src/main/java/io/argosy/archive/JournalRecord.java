@@ -1,0 +1,99 @@
+package io.argosy.archive;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One record of a journal. It commits either chunks or a new catalog. The index and the time of {@code last} never
+ * decrease from one record to the next, so a reader finds an entry by binary search.
+ *
+ * @param previousHash the hash of the preceding record, or zeros in record 1
+ * @param writtenMillis the writer's clock
+ * @param last the last entry that this or an earlier record covers
+ * @param chunkBytes the stored size of all chunks up to and including this record, also of expired chunks
+ * @param catalogNumber the newest earlier record that holds a catalog, or 0 in record 1
+ * @param catalogHash the hash of that record
+ */
+record JournalRecord(
+        long number,
+        Sha256 previousHash,
+        long writtenMillis,
+        LogPosition last,
+        long chunkBytes,
+        long catalogNumber,
+        Sha256 catalogHash,
+        List<ChunkRef> chunks,
+        Optional<Catalog> catalog) {
+
+    static JournalRecord first(LogPosition last, long chunkBytes, Catalog catalog) {
+        long nowMillis = catalog.origin().createdMillis();
+        return new JournalRecord(
+                1, Sha256.ZERO, nowMillis, last, chunkBytes, 0, Sha256.ZERO, List.of(), Optional.of(catalog));
+    }
+
+    JournalRecord nextWithChunks(List<ChunkRef> newChunks, long nowMillis) {
+        return next(newChunks.get(newChunks.size() - 1).last(), List.copyOf(newChunks), Optional.empty(), nowMillis);
+    }
+
+    JournalRecord nextWithCatalog(LogPosition newLast, Catalog newCatalog, long nowMillis) {
+        return next(newLast, List.of(), Optional.of(newCatalog), nowMillis);
+    }
+
+    /** Returns the position from which this record's chunks continue, or {@code last} if it has none. */
+    LogPosition start() {
+        return chunks.isEmpty() ? last : chunks.get(0).previous();
+    }
+
+    long chunkBytesAtStart() {
+        return chunkBytes - storedBytes(chunks);
+    }
+
+    Sha256 hash() {
+        return Sha256.of(List.of(encode()));
+    }
+
+    ByteBuffer encode() {
+        FieldWriter out =
+                new FieldWriter().putLong(number).putHash(previousHash).putLong(writtenMillis);
+        last.encode(out);
+        return out.putLong(chunkBytes)
+                .putLong(catalogNumber)
+                .putHash(catalogHash)
+                .putList(chunks, ChunkRef::encode)
+                .putOptional(catalog, Catalog::encode)
+                .toBuffer();
+    }
+
+    static JournalRecord decode(FieldReader in) {
+        return new JournalRecord(
+                in.getLong(),
+                in.getHash(),
+                in.getLong(),
+                LogPosition.decode(in),
+                in.getLong(),
+                in.getLong(),
+                in.getHash(),
+                in.getList(ChunkRef::decode),
+                in.getOptional(Catalog::decode));
+    }
+
+    private JournalRecord next(
+            LogPosition newLast, List<ChunkRef> newChunks, Optional<Catalog> newCatalog, long nowMillis) {
+        Sha256 hash = hash();
+        return new JournalRecord(
+                number + 1,
+                hash,
+                nowMillis,
+                newLast,
+                chunkBytes + storedBytes(newChunks),
+                catalog.isPresent() ? number : catalogNumber,
+                catalog.isPresent() ? hash : catalogHash,
+                newChunks,
+                newCatalog);
+    }
+
+    private static long storedBytes(List<ChunkRef> chunks) {
+        return chunks.stream().mapToLong(chunk -> chunk.object().storedBytes()).sum();
+    }
+}

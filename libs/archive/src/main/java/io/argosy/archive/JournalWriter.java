@@ -1,0 +1,238 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Appends to the journal of one timeline. Several writers may exist at once, for example on a deposed and on a new
+ * leader. They compete for the next record number, and the loser gets {@link CommitResult#CONFLICT}.
+ *
+ * <p>Thread-safe. Uploads run in parallel, whereas commits hold this object's lock, because each record depends on the
+ * preceding one. {@link #head()} never waits.
+ */
+public final class JournalWriter {
+
+    /**
+     * How long a writer relies on its view of the journal. After a longer pause, the next record number may have been
+     * used by another writer and expired, so that creating it would succeed although the journal is far ahead.
+     */
+    private static final long HEAD_TRUSTED_MILLIS = 60_000;
+
+    private final Timeline timeline;
+    private final Journal journal;
+    private final VerifiedStore store;
+    private final TimelineLayout layout;
+
+    /** The caller's time when a commit last read or wrote the head. Empty at first, and after a failed write. */
+    private OptionalLong headCheckedMillis = OptionalLong.empty();
+
+    /** The record whose head marker this writer has created as the only one, or 0. */
+    private long markedNumber;
+
+    JournalWriter(Timeline timeline) {
+        this.timeline = timeline;
+        this.journal = timeline.journal();
+        this.store = journal.store();
+        this.layout = journal.layout();
+    }
+
+    /** Returns the newest state that this writer has read or written. */
+    public JournalHead head() {
+        return timeline.head();
+    }
+
+    /** Reads the newest state from the store. */
+    public synchronized JournalHead refresh() throws IOException {
+        return timeline.refresh();
+    }
+
+    /**
+     * Uploads a chunk, which becomes part of the backup only through {@link #commitChunks}.
+     *
+     * @param writerTerm the Raft term of the caller, which appears in the object's key
+     */
+    public ChunkRef upload(ChunkBuilder builder, long writerTerm) throws IOException {
+        if (builder.isEmpty()) {
+            throw new IllegalArgumentException("a chunk needs at least one entry");
+        }
+        Chunk chunk = builder.build();
+        String prefix = layout.chunkPrefix(
+                builder.previous().index() + 1, builder.last().index(), writerTerm);
+        return new ChunkRef(store.put(prefix, chunk.encode()), builder.previous(), builder.last());
+    }
+
+    /** Commits consecutive chunks. The result is a conflict unless the first chunk follows {@code head().last()}. */
+    public synchronized CommitResult commitChunks(List<ChunkRef> chunks, long nowMillis) throws IOException {
+        for (int i = 1; i < chunks.size(); i++) {
+            if (!chunks.get(i).previous().equals(chunks.get(i - 1).last())) {
+                throw new IllegalArgumentException("the chunks are not consecutive: " + chunks);
+            }
+        }
+        return commit(nowMillis, head -> {
+            if (chunks.isEmpty()) {
+                return CommitResult.COMMITTED;
+            }
+            return chunks.get(0).previous().equals(head.last())
+                    ? append(head, head.record().nextWithChunks(chunks, nowMillis))
+                    : CommitResult.CONFLICT;
+        });
+    }
+
+    /**
+     * Records that the entries after {@code head().last()}, up to and including {@code resumeAfter}, will never be
+     * archived. The result is a conflict if the journal has already reached that index.
+     *
+     * @param resumeAfter its time must not be earlier than the real time of that entry; the state's current time will do
+     */
+    public synchronized CommitResult commitGap(LogPosition resumeAfter, long nowMillis) throws IOException {
+        return commit(nowMillis, head -> {
+            if (resumeAfter.index() <= head.last().index()) {
+                return CommitResult.CONFLICT;
+            }
+            LogPosition resume = new LogPosition(
+                    resumeAfter.index(),
+                    resumeAfter.term(),
+                    Math.max(resumeAfter.timeMillis(), head.last().timeMillis()),
+                    resumeAfter.payloadCrc());
+            Catalog catalog = head.catalog().withGap(new Gap(head.last(), resume));
+            return append(head, head.record().nextWithCatalog(resume, catalog, nowMillis));
+        });
+    }
+
+    /**
+     * Prepares the upload of a state machine snapshot.
+     *
+     * @param neededFromIndex the first entry that the snapshot still reads from the log, or a lower index
+     * @param directory holds the snapshot's files, which must not change until the upload is complete
+     * @param reusePieces whether to skip the pieces that the newest checkpoint has; false after damage was found
+     */
+    public CheckpointUpload beginCheckpoint(
+            long index, long neededFromIndex, Path directory, long writerTerm, boolean reusePieces) throws IOException {
+        if (index < 1 || neededFromIndex < 1) {
+            throw new IllegalArgumentException(
+                    "checkpoint at " + index + " that needs entries from " + neededFromIndex);
+        }
+        // An inherited checkpoint is no base: its pieces are deleted with the ancestor.
+        Optional<Checkpoint> base = newestCheckpoint(head())
+                .filter(newest -> reusePieces && newest.manifest().key().startsWith(layout.root()));
+        long neededFrom = Math.min(neededFromIndex, index + 1);
+        return new CheckpointUpload(store, layout, index, writerTerm, neededFrom, directory, base);
+    }
+
+    /**
+     * Commits an uploaded checkpoint. It is rejected if the journal lacks an entry that it needs, if a newer checkpoint
+     * exists, or if the checkpoint whose pieces it reuses has expired.
+     */
+    public synchronized CommitResult commitCheckpoint(CheckpointUpload upload, long nowMillis) throws IOException {
+        return commit(nowMillis, head -> {
+            long newestIndex = newestCheckpoint(head).map(Checkpoint::index).orElse(0L);
+            if (upload.index() == newestIndex) {
+                return CommitResult.COMMITTED;
+            }
+            if (upload.index() < newestIndex
+                    || !head.holds(upload.neededFromIndex(), upload.index(), head.gaps())
+                    || !upload.base().map(head.checkpoints()::contains).orElse(true)) {
+                return CommitResult.REJECTED;
+            }
+            Checkpoint checkpoint = upload.toCheckpoint(timeline.positionAt(upload.index()));
+            return append(head, head.catalog().withCheckpoint(checkpoint), nowMillis);
+        });
+    }
+
+    /**
+     * Stores the user table as of a log index, unless it is unchanged. It is rejected if the journal has a newer table.
+     */
+    public synchronized CommitResult commitUsers(long index, ByteBuffer table, long nowMillis) throws IOException {
+        List<ByteBuffer> content = List.of(table);
+        Sha256 hash = Sha256.of(content);
+        return commit(nowMillis, head -> {
+            Optional<Catalog.UserTable> current = head.catalog().users();
+            // The fingerprint also differs after a key rotation.
+            if (current.isPresent() && current.get().object().key().endsWith(store.fingerprint(hash))) {
+                return CommitResult.COMMITTED;
+            }
+            if (current.isPresent() && index < current.get().index()) {
+                return CommitResult.REJECTED;
+            }
+            ObjectRef object = store.put(layout.prefix(TimelineLayout.USERS, index), content, hash);
+            return append(head, head.catalog().withUsers(new Catalog.UserTable(index, object)), nowMillis);
+        });
+    }
+
+    /**
+     * Removes from the catalog everything that no restore to the cutoff or a later time needs. The newest checkpoint
+     * always stays. {@link #deleteGarbage} then deletes the objects.
+     */
+    public synchronized CommitResult commitExpiry(long cutoffMillis, long nowMillis) throws IOException {
+        return commit(nowMillis, head -> {
+            Catalog expired = Expiry.plan(journal, head, cutoffMillis);
+            return expired.equals(head.catalog()) ? CommitResult.COMMITTED : append(head, expired, nowMillis);
+        });
+    }
+
+    /**
+     * Deletes expired objects, and uploads that can no longer be committed. This is safe with an outdated head, so it
+     * needs no leadership.
+     *
+     * @return the number of deleted objects; if it equals {@code objectsMax}, there may be more
+     */
+    public int deleteGarbage(int objectsMax) throws IOException {
+        return Expiry.deleteGarbage(journal, head(), objectsMax);
+    }
+
+    synchronized CommitResult commitSeal(Seal seal) throws IOException {
+        return commit(seal.timeMillis(), head -> append(head, head.catalog().withSeal(seal), seal.timeMillis()));
+    }
+
+    private interface Change {
+        CommitResult applyTo(JournalHead head) throws IOException;
+    }
+
+    private CommitResult commit(long nowMillis, Change change) throws IOException {
+        JournalHead head = head();
+        if (head.seal().isPresent()) {
+            return CommitResult.SEALED;
+        }
+        if (headCheckedMillis.isEmpty() || Math.abs(nowMillis - headCheckedMillis.getAsLong()) > HEAD_TRUSTED_MILLIS) {
+            refresh();
+            headCheckedMillis = OptionalLong.of(nowMillis);
+        }
+        return head().number() == head.number() ? change.applyTo(head) : conflictOrSealed();
+    }
+
+    private CommitResult append(JournalHead head, Catalog catalog, long nowMillis) throws IOException {
+        return append(head, head.record().nextWithCatalog(head.last(), catalog, nowMillis));
+    }
+
+    private CommitResult append(JournalHead head, JournalRecord record) throws IOException {
+        headCheckedMillis = OptionalLong.empty();
+        boolean created = journal.create(record);
+        if (created) {
+            if (markedNumber == head.number()) {
+                journal.mark(record.number());
+                store.delete(layout.headMarker(head.number()));
+            } else {
+                journal.moveMarkerTo(record.number());
+            }
+            markedNumber = record.number();
+            timeline.advance(head.after(record));
+        } else if (refresh().number() == head.number()) {
+            throw new IOException(
+                    "the store reports that " + layout.record(record.number()) + " exists, but does not return it");
+        }
+        headCheckedMillis = OptionalLong.of(record.writtenMillis());
+        return created ? CommitResult.COMMITTED : conflictOrSealed();
+    }
+
+    private CommitResult conflictOrSealed() {
+        return head().seal().isPresent() ? CommitResult.SEALED : CommitResult.CONFLICT;
+    }
+
+    private static Optional<Checkpoint> newestCheckpoint(JournalHead head) {
+        return head.checkpoints().stream().reduce((older, newer) -> newer);
+    }
+}

@@ -1,0 +1,45 @@
+package io.argosy.archive;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+
+/** Reads and writes byte ranges of local files. */
+final class LocalFiles {
+
+    /** The JDK copies a heap buffer through a direct buffer of the same size, which the thread then keeps. */
+    private static final int TRANSFER_BYTES_MAX = 256 << 10;
+
+    private LocalFiles() {}
+
+    static byte[] read(FileChannel channel, long position, int length) throws IOException {
+        byte[] bytes = new byte[length];
+        for (int done = 0; done < length; ) {
+            int read = channel.read(
+                    ByteBuffer.wrap(bytes, done, Math.min(TRANSFER_BYTES_MAX, length - done)), position + done);
+            if (read < 0) {
+                throw new EOFException("a file became shorter while it was being read");
+            }
+            done += read;
+        }
+        return bytes;
+    }
+
+    static void write(FileChannel channel, long position, ByteBuffer bytes) throws IOException {
+        for (int done = 0; done < bytes.remaining(); ) {
+            int length = Math.min(TRANSFER_BYTES_MAX, bytes.remaining() - done);
+            done += channel.write(bytes.slice(bytes.position() + done, length), position + done);
+        }
+    }
+
+    /** Makes the names in a directory durable. Only POSIX file systems can open a directory for this. */
+    static void syncDirectory(Path directory) throws IOException {
+        if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            try (FileChannel channel = FileChannel.open(directory)) {
+                channel.force(true);
+            }
+        }
+    }
+}

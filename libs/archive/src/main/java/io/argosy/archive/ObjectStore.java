@@ -1,0 +1,59 @@
+package io.argosy.archive;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A store of immutable objects, such as a directory or an S3 bucket. A key is a relative path of ASCII segments that
+ * are separated by slashes. Implementations are thread-safe, and each call sees the effect of every call that has
+ * returned. A call that throws may or may not have taken effect.
+ */
+public interface ObjectStore extends Closeable {
+
+    /** The maximum size of an object. It is small enough for a single upload request. */
+    int OBJECT_BYTES_MAX = 32 << 20;
+
+    /**
+     * Creates an object atomically and durably, unless the key exists.
+     *
+     * @return false if the key exists, in which case the stored object is unchanged
+     */
+    boolean create(String key, byte[] content) throws IOException;
+
+    /**
+     * Reads a range of an object into a new array, which is shorter than {@code length} if the object ends earlier.
+     *
+     * @param length at least 1
+     * @return empty if the key does not exist
+     */
+    Optional<byte[]> get(String key, long position, int length) throws IOException;
+
+    /**
+     * Lists the objects that are directly in a directory, in ascending order of their keys.
+     *
+     * @param directory a key prefix that ends with a slash
+     * @param afterKey the last key of the previous page, or "" for the first page
+     * @return the next {@code limit} objects; fewer only if there are no more
+     */
+    List<ListedObject> list(String directory, String afterKey, int limit) throws IOException;
+
+    /**
+     * Lists the names of the directories that are directly in a directory, in ascending order. The result may include
+     * directories whose objects have all been deleted.
+     *
+     * @param directory a key prefix that ends with a slash, or "" for the root
+     */
+    List<String> listDirectories(String directory) throws IOException;
+
+    /** Deletes an object. Does nothing if the key does not exist. */
+    void delete(String key) throws IOException;
+
+    /** Releases the connections of the store. */
+    @Override
+    default void close() {}
+
+    /** The full key and the size of a stored object. */
+    record ListedObject(String key, long sizeBytes) {}
+}

@@ -1,0 +1,228 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Reads one history of a broker group, including the part that it inherits from its ancestors. Methods use the state
+ * as of the last {@link #refresh()}. Thread-safe.
+ */
+public final class Timeline {
+
+    private final Journal journal;
+    private final AtomicReference<JournalHead> head;
+
+    Timeline(Journal journal, JournalHead head) {
+        this.journal = journal;
+        this.head = new AtomicReference<>(head);
+    }
+
+    public UUID id() {
+        return journal.layout().timeline();
+    }
+
+    public JournalHead head() {
+        return Objects.requireNonNull(head.get());
+    }
+
+    /** Reads the newest state from the store. This takes three small requests if nothing has changed. */
+    public JournalHead refresh() throws IOException {
+        journal.readHead(Optional.of(head())).ifPresent(this::advance);
+        return head();
+    }
+
+    /** Plans a restore up to the last entry whose time is not later than the given time. */
+    public RestorePlan planAt(long timeMillis) throws IOException {
+        JournalHead now = head();
+        Optional<Instant> before = Optional.empty();
+        Optional<Instant> after = Optional.empty();
+        Optional<RestorablePeriod> containing = Optional.empty();
+        for (RestorablePeriod period : now.periods()) {
+            if (period.to().timeMillis() < timeMillis) {
+                before = Optional.of(period.to().time());
+            } else if (period.from().timeMillis() <= timeMillis) {
+                containing = Optional.of(period);
+            } else if (after.isEmpty()) {
+                after = Optional.of(period.from().time());
+            }
+        }
+        if (containing.isEmpty()) {
+            throw new NotRestorableException(Optional.of(Instant.ofEpochMilli(timeMillis)), before, after);
+        }
+        LogPosition periodEnd = containing.get().to();
+        LogPosition end = periodEnd.timeMillis() == timeMillis ? periodEnd : lastAtOrBefore(now, periodEnd, timeMillis);
+        return plan(now, end.index(), end).orElseThrow();
+    }
+
+    /** Plans a restore from the newest checkpoint to the end of the newest restorable period. */
+    public RestorePlan planNewest() throws IOException {
+        JournalHead now = head();
+        List<RestorablePeriod> periods = now.periods();
+        if (periods.isEmpty()) {
+            throw new NotRestorableException(Optional.empty(), Optional.empty(), Optional.empty());
+        }
+        LogPosition end = periods.get(periods.size() - 1).to();
+        return plan(now, end.index(), end).orElseThrow();
+    }
+
+    /** Plans the same restore from the preceding checkpoint, or returns empty if none can reach the plan's end. */
+    public Optional<RestorePlan> planFromEarlierCheckpoint(RestorePlan plan) throws IOException {
+        return plan(head(), plan.checkpoint().index() - 1, plan.end());
+    }
+
+    /**
+     * Returns the position of an entry. This may download the entry's chunk.
+     *
+     * @throws ArchiveException if the entry is expired, in a gap or not archived yet
+     */
+    public LogPosition positionAt(long index) throws IOException {
+        JournalHead now = head();
+        if (!now.holds(index + 1, index, now.gaps())) {
+            throw new ArchiveException("The backup timeline " + id() + " does not contain entry " + index + ".");
+        }
+        if (!now.holds(index + 1, index + 1, now.gaps())) {
+            return now.endOfRun(index, now.gaps());
+        }
+        // A restore needs the chunk of the following entry anyway, whereas the chunk before it may be damaged.
+        JournalSection section = now.sectionOf(index + 1);
+        ChunkRef chunk = new ChunkCursor(journal, section, index + 1, Runnable::run).chunkOf(index + 1, section);
+        return chunk.previous().index() == index
+                ? chunk.previous()
+                : readChunk(chunk).positionAt(index);
+    }
+
+    /** Returns the newest user table, whatever time is being restored. */
+    public Optional<ByteBuffer> newestUsers() throws IOException {
+        Optional<Catalog.UserTable> users = refresh().catalog().users();
+        while (users.isPresent()) {
+            try {
+                return Optional.of(journal.store().read(users.get().object()));
+            } catch (DamagedObjectException e) {
+                Optional<Catalog.UserTable> newer = refresh().catalog().users();
+                if (newer.equals(users)) {
+                    throw e;
+                }
+                users = newer;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Durably writes the files of a checkpoint into a directory, and deletes any other file in it. Pieces that an
+     * interrupted download has left there are checked and kept.
+     *
+     * @param doneBytes receives the number of bytes that are complete, up to {@link Checkpoint#sizeBytes()}
+     */
+    public void downloadCheckpoint(Checkpoint checkpoint, Path directory, LongConsumer doneBytes) throws IOException {
+        CheckpointManifest manifest = CheckpointManifest.read(journal.store(), checkpoint);
+        Files.createDirectories(directory);
+        try (Stream<Path> existing = Files.list(directory)) {
+            Set<String> names = manifest.files().stream()
+                    .map(CheckpointManifest.StateFile::name)
+                    .collect(Collectors.toSet());
+            for (Path file : existing.toList()) {
+                if (!names.contains(file.getFileName().toString())) {
+                    Files.delete(file);
+                }
+            }
+        }
+        long done = 0;
+        for (CheckpointManifest.StateFile file : manifest.files()) {
+            try (FileChannel channel = FileChannel.open(
+                    directory.resolve(file.name()),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.READ,
+                    StandardOpenOption.WRITE)) {
+                long position = 0;
+                for (ObjectRef piece : file.pieces()) {
+                    if (!hasPiece(channel, position, piece)) {
+                        LocalFiles.write(channel, position, journal.store().read(piece));
+                    }
+                    position += piece.contentBytes();
+                    doneBytes.accept(done + position);
+                }
+                channel.truncate(position).force(true);
+                done += position;
+            }
+        }
+        LocalFiles.syncDirectory(directory);
+    }
+
+    /**
+     * Returns a reader of the entries in an index range.
+     *
+     * @param toIndex inclusive; {@code Long.MAX_VALUE} to follow the timeline
+     * @param readAhead runs the downloads; with {@code Runnable::run}, they run on the calling thread
+     */
+    public EntryReader read(long fromIndex, long toIndex, Executor readAhead) {
+        return new EntryReader(this, fromIndex, toIndex, readAhead);
+    }
+
+    Journal journal() {
+        return journal;
+    }
+
+    void advance(JournalHead newer) {
+        head.updateAndGet(current -> newer.number() > current.number() ? newer : current);
+    }
+
+    Chunk readChunk(ChunkRef chunk) throws IOException {
+        return FieldReader.decode(chunk.object().key(), journal.store().read(chunk.object()), Chunk::decode);
+    }
+
+    private Optional<RestorePlan> plan(JournalHead now, long checkpointIndexMax, LogPosition end) throws IOException {
+        Optional<Checkpoint> checkpoint = now.checkpoints().stream()
+                .filter(candidate -> candidate.index() <= checkpointIndexMax
+                        && now.holds(candidate.neededFromIndex(), end.index(), now.gaps()))
+                .reduce((older, newer) -> newer);
+        if (checkpoint.isEmpty()) {
+            return Optional.empty();
+        }
+        LogPosition previous = positionAt(checkpoint.get().neededFromIndex() - 1);
+        return Optional.of(new RestorePlan(checkpoint.get(), previous, end));
+    }
+
+    /** Returns the last entry that is not later than a time, in a period that ends later than that time. */
+    private LogPosition lastAtOrBefore(JournalHead now, LogPosition periodEnd, long timeMillis) throws IOException {
+        for (JournalSection section : now.sections()) {
+            // An ancestor's journal continues past the fork, so the search also stops at the section's last index.
+            long lastIndex = Math.min(section.lastIndex(), periodEnd.index());
+            JournalRecord record = journal.of(section)
+                    .search(section, last -> last.timeMillis() > timeMillis || last.index() >= lastIndex);
+            for (ChunkRef ref : record.chunks()) {
+                if (ref.last().timeMillis() > timeMillis && ref.previous().index() < lastIndex) {
+                    LogPosition end = ref.previous();
+                    for (ArchivedEntry entry : readChunk(ref).entries()) {
+                        if (entry.index() <= lastIndex && entry.timeMillis() > timeMillis) {
+                            return end;
+                        }
+                        end = entry.position();
+                    }
+                }
+            }
+        }
+        throw new ArchiveException("The journal of the backup timeline " + id() + " contradicts its catalog.");
+    }
+
+    private static boolean hasPiece(FileChannel channel, long position, ObjectRef piece) throws IOException {
+        return channel.size() >= position + piece.contentBytes()
+                && Sha256.of(List.of(ByteBuffer.wrap(LocalFiles.read(channel, position, piece.contentBytes()))))
+                        .equals(piece.hash());
+    }
+}

@@ -1,0 +1,74 @@
+package io.argosy.archive;
+
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The object keys of one timeline. Numbers have 19 digits, so that keys sort in numerical order.
+ *
+ * @param groupDirectory the directory of the broker group, with a slash at its end
+ */
+record TimelineLayout(String groupDirectory, UUID timeline) {
+
+    static final String JOURNAL = "journal";
+    static final String HEAD = "head";
+    static final String LOG = "log";
+    static final String STATE = "state";
+    static final String MANIFEST = "manifest";
+    static final String USERS = "users";
+
+    private static final Pattern NUMBERS = Pattern.compile("/([0-8]\\d{18})(?:-([0-8]\\d{18}))?(?:-[0-9a-f-]+)?$");
+
+    /** Returns the layout of another timeline of the same broker group. */
+    TimelineLayout sibling(UUID other) {
+        return new TimelineLayout(groupDirectory, other);
+    }
+
+    String root() {
+        return groupDirectory + timeline + "/";
+    }
+
+    String directory(String kind) {
+        return root() + kind + "/";
+    }
+
+    String record(long number) {
+        return directory(JOURNAL) + digits(number);
+    }
+
+    String headMarker(long number) {
+        return directory(HEAD) + digits(number);
+    }
+
+    String expiredMarker() {
+        return root() + "expired";
+    }
+
+    String chunkPrefix(long firstIndex, long lastIndex, long writerTerm) {
+        return directory(LOG) + digits(firstIndex) + "-" + digits(lastIndex) + "-" + writerTerm + "-";
+    }
+
+    /** Returns the key prefix of a checkpoint piece, a manifest or a user table. */
+    String prefix(String kind, long index) {
+        return directory(kind) + digits(index) + "-";
+    }
+
+    /**
+     * Returns the number of a record or marker, the last index of a chunk, or the index of another object. Returns
+     * empty for a key that this class did not produce.
+     */
+    static OptionalLong numberOf(String key) {
+        Matcher numbers = NUMBERS.matcher(key);
+        if (!numbers.find()) {
+            return OptionalLong.empty();
+        }
+        return OptionalLong.of(Long.parseLong(numbers.group(numbers.group(2) == null ? 1 : 2)));
+    }
+
+    private static String digits(long number) {
+        String digits = Long.toString(number);
+        return "0".repeat(19 - digits.length()) + digits;
+    }
+}

@@ -1,0 +1,115 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+
+/** Stores content in an {@link Envelope}, and returns only content that passes every check. */
+final class VerifiedStore {
+
+    static final int LIST_PAGE = 10_000;
+
+    private final ObjectStore store;
+    private final ArchiveKeys keys;
+
+    VerifiedStore(ObjectStore store, ArchiveKeys keys) {
+        this.store = store;
+        this.keys = keys;
+    }
+
+    /** Creates an object, or returns false if the key exists. */
+    boolean create(String key, ByteBuffer content) throws IOException {
+        List<ByteBuffer> parts = List.of(content);
+        return store.create(key, Envelope.wrap(key, parts, Sha256.of(parts), keys.newest()));
+    }
+
+    /**
+     * Stores content under a key that consists of a prefix and the content's {@linkplain #fingerprint fingerprint}.
+     * An object that already has this key comes from an earlier attempt, and is read back to check it.
+     */
+    ObjectRef put(String keyPrefix, List<ByteBuffer> content, Sha256 hash) throws IOException {
+        int contentBytes = content.stream().mapToInt(ByteBuffer::remaining).sum();
+        ObjectRef ref = new ObjectRef(keyPrefix + fingerprint(hash), contentBytes, hash);
+        if (!store.create(ref.key(), Envelope.wrap(ref.key(), content, hash, keys.newest()))) {
+            if (find(ref.key()).isEmpty()) {
+                throw new IOException("the object " + ref.key() + " was deleted while it was being uploaded");
+            }
+        }
+        return ref;
+    }
+
+    ObjectRef put(String keyPrefix, List<ByteBuffer> content) throws IOException {
+        return put(keyPrefix, content, Sha256.of(content));
+    }
+
+    /** Returns a name for content that depends on the newest encryption key, and so does not reveal the hash. */
+    String fingerprint(Sha256 hash) {
+        return HexFormat.of().formatHex(keys.newest().derive("name", hash.bytes()), 0, 16);
+    }
+
+    /** Returns the content of an object, or empty if the key does not exist. */
+    Optional<ByteBuffer> find(String key) throws IOException {
+        Optional<byte[]> stored = store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX + 1);
+        return stored.isEmpty() ? Optional.empty() : Optional.of(Envelope.unwrap(key, stored.get(), keys));
+    }
+
+    ByteBuffer read(String key) throws IOException {
+        return find(key).orElseThrow(() -> new DamagedObjectException(key, DamagedObjectException.MISSING));
+    }
+
+    ByteBuffer read(ObjectRef ref) throws IOException {
+        ByteBuffer content = read(ref.key());
+        if (!Sha256.of(List.of(content)).equals(ref.hash())) {
+            throw new DamagedObjectException(ref.key(), "does not have the SHA-256 hash that the journal lists");
+        }
+        return content;
+    }
+
+    /** Returns whether a key exists. Needs no encryption key. */
+    boolean exists(String key) throws IOException {
+        return store.get(key, 0, 1).isPresent();
+    }
+
+    void delete(String key) throws IOException {
+        store.delete(key);
+    }
+
+    List<String> directories(String directory) throws IOException {
+        return store.listDirectories(directory);
+    }
+
+    Listing list(String directory) {
+        return new Listing(directory);
+    }
+
+    /** Iterates over the objects of a directory in key order, with one page in memory. */
+    final class Listing {
+        private final String directory;
+        private final Deque<ObjectStore.ListedObject> page = new ArrayDeque<>();
+        private String afterKey = "";
+        private boolean lastPage;
+
+        private Listing(String directory) {
+            this.directory = directory;
+        }
+
+        Optional<ObjectStore.ListedObject> peek() throws IOException {
+            if (page.isEmpty() && !lastPage) {
+                page.addAll(store.list(directory, afterKey, LIST_PAGE));
+                lastPage = page.size() < LIST_PAGE;
+                afterKey = page.isEmpty() ? afterKey : page.getLast().key();
+            }
+            return Optional.ofNullable(page.peekFirst());
+        }
+
+        Optional<ObjectStore.ListedObject> next() throws IOException {
+            Optional<ObjectStore.ListedObject> next = peek();
+            page.pollFirst();
+            return next;
+        }
+    }
+}
