@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Downloads the optional tools of the tests into target/tools. Nothing is installed outside that directory.
 # The tests themselves download none of these tools: a test whose tool is missing is skipped.
-# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [chromium]    (default: all)
+# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [helm] [chromium] [control-plane]
+# The default is all tools except control-plane: the Kubernetes servers, which only the long run needs.
 # Exits with code 1 if a tool is missing afterwards.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -53,6 +54,27 @@ setup_haproxy() {
   rm -- *.deb
 }
 
+# from_conda_forge TOOL "PROGRAM..." PACKAGE...: installs the packages, unless all the programs are available already.
+from_conda_forge() {
+  local directory=$tools/$1 programs=$2 program missing=''
+  shift 2
+  for program in $programs; do
+    has "$program" || [ -x "$directory/bin/$program" ] || missing+=" $program"
+  done
+  [ -n "$missing" ] || return 0
+  has micromamba || { echo "Put these programs on PATH, or install micromamba:$missing"; return 1; }
+  rm -rf "$directory"
+  micromamba create --yes --root-prefix "$tools/micromamba" --prefix "$directory" --override-channels -c conda-forge "$@"
+}
+
+setup_helm() {
+  from_conda_forge helm helm kubernetes-helm
+}
+
+setup_control_plane() {
+  from_conda_forge control-plane "etcd kube-apiserver kube-controller-manager kube-scheduler" etcd kubernetes-server
+}
+
 setup_chromium() {
   has chromium || has chromium-browser || has google-chrome || has chrome || {
     echo "Install Chromium with the system's package manager (Debian: apt-get install chromium)."
@@ -60,11 +82,11 @@ setup_chromium() {
   }
 }
 
-[ $# -gt 0 ] || set -- node-client python-client promtool haproxy chromium
+[ $# -gt 0 ] || set -- node-client python-client promtool haproxy helm chromium
 status=0
 for tool in "$@"; do
   declare -F "setup_${tool//-/_}" >/dev/null || {
-    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy or chromium." >&2
+    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, helm, chromium or control-plane." >&2
     exit 2
   }
   # In the background, because a function that is called as a condition ignores errexit.

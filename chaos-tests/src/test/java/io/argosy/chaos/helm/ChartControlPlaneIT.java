@@ -1,0 +1,292 @@
+package io.argosy.chaos.helm;
+
+import static io.argosy.chaos.helm.Manifests.name;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Takes a release through its life in a real control plane. The test acts as the kubelet: it reports scheduled pods as
+ * ready, and completes their deletion.
+ */
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason = "SKIPPED: starts a Kubernetes control plane; run it with scripts/verify.sh -Dargosy.long=true")
+@Timeout(600)
+final class ChartControlPlaneIT {
+
+    private static final String CORE = "/api/v1/namespaces/" + Helm.NAMESPACE;
+    private static final String BROKERS = CORE + "/pods?labelSelector=app.kubernetes.io/component%3Dbroker";
+    private static final String BOOTSTRAP_AT = "2027-01-15T09:00:00Z";
+
+    /** The first zone has the most and the largest nodes, so the scheduler would prefer it for every pod. */
+    private static final List<String> NODES = List.of("a1", "a2", "a3", "a4", "a5", "b1", "b2", "c1", "c2");
+
+    private final List<String> deletedBrokers = new ArrayList<>();
+    private ControlPlane api;
+    private Helm helm;
+
+    @BeforeEach
+    void prepare(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) {
+        api = new ControlPlane(directory);
+        helm = new Helm(directory, api.kubeconfig());
+    }
+
+    @AfterEach
+    void stop() {
+        api.close();
+    }
+
+    @Test
+    void aReleaseIsInstalledUpgradedScaledStoppedAndUninstalled() throws Exception {
+        api.start();
+        createNamespaceNodesAndVolumes();
+
+        allPodsStartAtOnceInARestrictedNamespace();
+        assertThat(brokerNodes()).extracting(node -> node.charAt(0)).containsExactlyInAnyOrder('a', 'b', 'c');
+        theBootstrapTimeCannotChange();
+        anUpgradeRestartsOneReplicaAtATime();
+        aSecondEvictionIsRejected();
+        aLostVolumeGetsANewClaim();
+        fiveReplicasAreSpreadOverNodesAndZones();
+        aStoppedGroupHasOnlyItsRecoveryPod();
+        uninstallingKeepsTheClaims();
+        theApiServerAcceptsTheOptionalResources();
+    }
+
+    private void createNamespaceNodesAndVolumes() throws Exception {
+        api.call("POST", "/api/v1/namespaces", """
+                metadata:
+                  name: mq
+                  labels:
+                    pod-security.kubernetes.io/enforce: restricted
+                    pod-security.kubernetes.io/warn: restricted
+                """);
+        for (String node : NODES) {
+            api.call("POST", "/api/v1/nodes", """
+                    metadata:
+                      name: %1$s
+                      labels: {kubernetes.io/hostname: %1$s, topology.kubernetes.io/zone: %2$s}
+                    status:
+                      capacity: {cpu: "%3$s", memory: %3$s0Gi, pods: "100"}
+                    """.formatted(node, node.charAt(0), node.startsWith("a") ? 64 : 2));
+            api.call("POST", "/api/v1/persistentvolumes", """
+                    metadata: {name: %1$s}
+                    spec:
+                      capacity: {storage: 100Gi}
+                      accessModes: [ReadWriteOnce]
+                      csi: {driver: example.com, volumeHandle: %1$s}
+                    """.formatted(node));
+        }
+    }
+
+    private void allPodsStartAtOnceInARestrictedNamespace() throws Exception {
+        String notes = helm.run(
+                        "install",
+                        "argosy",
+                        Helm.CHART,
+                        "--set",
+                        "console.enabled=true,groups.g1.bootstrapAt=" + BOOTSTRAP_AT)
+                .succeeded();
+
+        assertThat(notes).contains("argosy.mq.svc:8081").doesNotContain("raft bootstrap");
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> api.list(CORE + "/pods").size() == 3 + 2 + 1);
+        assertThat(api.request(
+                                "POST",
+                                CORE + "/pods",
+                                "{metadata: {name: x}, spec: {containers: [{name: x, image: x}]}}")
+                        .body())
+                .as("the namespace rejects an unrestricted pod")
+                .contains("violates PodSecurity");
+        awaitRollout(3);
+    }
+
+    private void theBootstrapTimeCannotChange() throws Exception {
+        assertThat(upgrade("groups.g1.bootstrapAt=2027-02-01T09:00:00Z").failed())
+                .contains("must not change", BOOTSTRAP_AT);
+    }
+
+    private void anUpgradeRestartsOneReplicaAtATime() throws Exception {
+        upgrade("image.tag=next").succeeded();
+
+        awaitRollout(3);
+
+        assertThat(deletedBrokers).containsExactly("argosy-g1-2", "argosy-g1-1", "argosy-g1-0");
+        assertThat(api.list(BROKERS))
+                .extracting(pod -> pod.at("/spec/containers/0/image").asText())
+                .containsOnly("argosy:next");
+    }
+
+    private void aSecondEvictionIsRejected() throws Exception {
+        actAsKubeletUntil(() -> evict("argosy-g1-0").statusCode() == 201);
+
+        HttpResponse<String> second = evict("argosy-g1-1");
+
+        assertThat(second.statusCode()).isEqualTo(429);
+        assertThat(second.body()).contains("disruption budget");
+        actAsKubeletUntil(() -> deletedBrokers.size() == 4 && isRolledOut(3));
+    }
+
+    private void aLostVolumeGetsANewClaim() throws Exception {
+        String claim = CORE + "/persistentvolumeclaims/data-argosy-g1-1";
+        JsonNode lost = api.call("DELETE", claim, "").at("/spec/volumeName");
+        api.call("DELETE", CORE + "/pods/argosy-g1-1", "");
+
+        actAsKubeletUntil(() -> deletedBrokers.size() == 5 && isRolledOut(3));
+
+        assertThat(api.call("GET", claim, "").at("/spec/volumeName")).isNotEqualTo(lost);
+    }
+
+    private void fiveReplicasAreSpreadOverNodesAndZones() throws Exception {
+        upgrade("groups.g1.replicas=5").succeeded();
+
+        awaitRollout(5);
+
+        List<String> nodes = brokerNodes();
+        assertThat(nodes).doesNotHaveDuplicates();
+        for (String zone : List.of("a", "b", "c")) {
+            assertThat(nodes).filteredOn(node -> node.startsWith(zone)).hasSizeBetween(1, 2);
+        }
+    }
+
+    private void aStoppedGroupHasOnlyItsRecoveryPod() throws Exception {
+        upgrade("groups.g1.stopped=true,groups.g1.recoveryPods={0}").succeeded();
+
+        actAsKubeletUntil(
+                () -> api.list(BROKERS).isEmpty() && isReady(api.call("GET", CORE + "/pods/argosy-g1-0-recovery", "")));
+
+        upgrade("groups.g1.stopped=false,groups.g1.recoveryPods=null").succeeded();
+        awaitRollout(5);
+        assertThat(api.list(CORE + "/pods")).extracting(Manifests::name).doesNotContain("argosy-g1-0-recovery");
+    }
+
+    private void uninstallingKeepsTheClaims() throws Exception {
+        helm.run("uninstall", "argosy").succeeded();
+
+        actAsKubeletUntil(() -> api.list(CORE + "/pods").isEmpty());
+
+        assertThat(api.list(CORE + "/services")).isEmpty();
+        assertThat(api.list(CORE + "/persistentvolumeclaims"))
+                .hasSize(5)
+                .noneMatch(claim -> claim.get("metadata").has("deletionTimestamp"));
+    }
+
+    /** Omits the custom resources, because their definitions are not installed. */
+    private void theApiServerAcceptsTheOptionalResources() throws Exception {
+        Programs.Result result = helm.runWithValues(
+                Files.readString(ChartRenderingIT.EVERYTHING),
+                "install",
+                "all",
+                Helm.CHART,
+                "--set",
+                "tls.issuerRef=null,tls.secretName=tls,monitoring.serviceMonitor=false,monitoring.prometheusRule=false");
+
+        assertThat(result.succeeded()).contains("raft bootstrap --admin all-argosy-five-0:10913");
+        assertThat(result.err()).doesNotContain("PodSecurity", "unknown field");
+    }
+
+    private Programs.Result upgrade(String values) throws Exception {
+        return helm.run("upgrade", "argosy", Helm.CHART, "--reset-then-reuse-values", "--set", values);
+    }
+
+    private HttpResponse<String> evict(String pod) throws Exception {
+        return api.request(
+                "POST",
+                CORE + "/pods/" + pod + "/eviction",
+                "{apiVersion: policy/v1, kind: Eviction, metadata: {name: " + pod + "}}");
+    }
+
+    private List<String> brokerNodes() throws Exception {
+        return api.list(BROKERS).stream()
+                .map(pod -> pod.at("/spec/nodeName").asText())
+                .toList();
+    }
+
+    /** Waits for a rollout, and asserts that it stops a replica only while all other replicas are ready. */
+    private void awaitRollout(int replicas) {
+        actAsKubeletUntil(() -> {
+            List<JsonNode> pods = api.list(BROKERS);
+            if (pods.stream().anyMatch(ChartControlPlaneIT::isTerminating)) {
+                assertThat(pods)
+                        .filteredOn(pod -> isReady(pod) && !isTerminating(pod))
+                        .hasSize(replicas - 1);
+            }
+            return isRolledOut(replicas);
+        });
+    }
+
+    private boolean isRolledOut(int replicas) throws Exception {
+        JsonNode set = api.call("GET", "/apis/apps/v1/namespaces/mq/statefulsets/argosy-g1", "");
+        List<JsonNode> pods = api.list(BROKERS);
+        return set.at("/status/observedGeneration").equals(set.at("/metadata/generation"))
+                && pods.size() == replicas
+                && pods.stream()
+                        .allMatch(pod -> isReady(pod)
+                                && !isTerminating(pod)
+                                && pod.at("/metadata/labels/controller-revision-hash")
+                                        .equals(set.at("/status/updateRevision")));
+    }
+
+    /** Acts only on pods that were listed before the condition was evaluated, so the condition sees each change. */
+    private void actAsKubeletUntil(Callable<Boolean> condition) {
+        await().pollInSameThread()
+                .pollInterval(Duration.ofMillis(300))
+                .atMost(Duration.ofSeconds(60))
+                .until(() -> {
+                    List<JsonNode> pods = api.list(CORE + "/pods");
+                    boolean done = condition.call();
+                    for (JsonNode pod : done ? List.<JsonNode>of() : pods) {
+                        advance(pod);
+                    }
+                    return done;
+                });
+    }
+
+    private void advance(JsonNode pod) throws Exception {
+        String path = CORE + "/pods/" + name(pod);
+        if (isTerminating(pod)) {
+            api.request(
+                    "DELETE", path, "{gracePeriodSeconds: 0, preconditions: {uid: " + pod.at("/metadata/uid") + "}}");
+            if (name(pod).startsWith("argosy-g1-")) {
+                deletedBrokers.add(name(pod));
+            }
+        } else if (pod.get("spec").has("nodeName") && !isReady(pod)) {
+            // The backdated time saves the wait for minReadySeconds. If the pod has changed, the next poll retries.
+            api.request("PATCH", path + "/status", """
+                    metadata: {resourceVersion: %s}
+                    status:
+                      phase: Running
+                      conditions: [{type: Ready, status: "True", lastTransitionTime: "%s"}]
+                    """.formatted(
+                            pod.at("/metadata/resourceVersion"),
+                            Instant.now().minusSeconds(60).truncatedTo(ChronoUnit.SECONDS)));
+        }
+    }
+
+    private static boolean isTerminating(JsonNode pod) {
+        return pod.get("metadata").has("deletionTimestamp");
+    }
+
+    private static boolean isReady(JsonNode pod) {
+        return pod.at("/status/phase").asText().equals("Running");
+    }
+}

@@ -1,0 +1,247 @@
+package io.argosy.chaos.helm;
+
+import static io.argosy.chaos.helm.Manifests.texts;
+import static io.argosy.chaos.helm.Manifests.yaml;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks the output of {@code helm template}, and the errors for invalid values. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class ChartRenderingIT {
+
+    static final Path EVERYTHING = Programs.HOME.resolve("chaos-tests/src/test/resources/helm/everything.yaml");
+
+    private Path directory;
+    private Helm helm;
+    private Manifests defaults;
+    private Manifests everything;
+
+    @BeforeAll
+    void render(@TempDir Path temporary) throws Exception {
+        directory = temporary;
+        helm = new Helm(directory);
+        defaults = helm.render("");
+        everything = helm.render(Files.readString(EVERYTHING));
+    }
+
+    @Test
+    void theChartPassesLintAndHasTheVersionOfTheProject() throws Exception {
+        helm.run("lint", "--strict", Helm.CHART).succeeded();
+        helm.run("lint", "--strict", Helm.CHART, "--values", EVERYTHING.toString())
+                .succeeded();
+
+        String version = yaml(Files.readString(Path.of(Helm.CHART, "Chart.yaml")))
+                .get("appVersion")
+                .asText();
+        assertThat(Files.readString(Programs.HOME.resolve("pom.xml"))).contains("\n  <version>" + version + "<");
+        assertThat(container(defaults, "argosy-g1").get("image").asText()).isEqualTo("argosy:" + version);
+    }
+
+    @Test
+    void theDefaultsNeedNoCustomResourceAndGenerateNoSecretOrBootstrapTime() {
+        assertThat(defaults.resources().stream().map(each -> each.get("kind").asText()))
+                .containsOnly("StatefulSet", "Service", "PodDisruptionBudget", "NetworkPolicy");
+        assertThat(defaults.configFile("argosy-g1"))
+                .contains("client.openTo: this-machine")
+                .doesNotContain("bootstrap");
+    }
+
+    @Test
+    void everyHostHasAServiceThatReachesItsPodBeforeThePodIsReady() {
+        List<String> hosts = texts(config("argosy-five").get("hosts"));
+
+        assertThat(hosts).hasSize(5);
+        for (int ordinal = 0; ordinal < hosts.size(); ordinal++) {
+            String pod = "argosy-five-" + ordinal;
+            JsonNode service = everything.get("Service", pod).get("spec");
+            assertThat(hosts.get(ordinal)).isEqualTo(pod + ".mq.svc");
+            assertThat(service.get("publishNotReadyAddresses").asBoolean()).isTrue();
+            assertThat(service.at("/selector/statefulset.kubernetes.io~1pod-name")
+                            .asText())
+                    .isEqualTo(pod);
+        }
+    }
+
+    @Test
+    void theServersAcceptTheirRenderedConfigurations() throws Exception {
+        Files.createDirectories(directory.resolve("secret"));
+        Files.writeString(directory.resolve("secret/cluster.secret"), "0f1e2d3c4b5a69788796a5b4c3d2e1f0");
+        Path tls = directory.resolve("tls");
+        argosy(Map.of(), "tls", "init", "--hosts", "mq", "--out", tls.toString());
+        Files.move(tls.resolve("server-mq.pem"), tls.resolve("tls.crt"));
+        Files.move(tls.resolve("server-mq.key"), tls.resolve("tls.key"));
+
+        assertThat(check(defaults, "argosy-g1", "broker")).contains("argosy-g1-2.mq.svc");
+        assertThat(check(everything, "argosy-g1", "broker")).contains("2027-01-15T09:00:00Z", "argosy-g1.mq.svc:10911");
+        assertThat(check(everything, "argosy-one", "broker")).contains("192.0.2.1:443");
+        assertThat(check(everything, "argosy-five", "broker")).contains("mq{slot}.example.com");
+        assertThat(check(everything, "argosy-namesrv", "namesrv")).contains("3m");
+    }
+
+    @Test
+    void aBrokerGroupOverridesTheDefaultsInNestedOrDottedFormEvenWithEmptyValues() {
+        assertThat(everything.configFile("argosy-g1"))
+                .contains("raft.maxBytes: 5GiB", "topic.autoCreate: true", "client.connectionsPerAddress: 1000000");
+        assertThat(everything.configFile("argosy-one")).contains("raft.maxBytes: 1GiB", "topic.autoCreate: false");
+        assertThat(spec("argosy-g1")
+                        .at("/volumeClaimTemplates/0/spec/storageClassName")
+                        .asText())
+                .isEqualTo("fast");
+        assertThat(spec("argosy-one").at("/volumeClaimTemplates/0/spec"))
+                .isEqualTo(yaml("{accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}"));
+        assertThat(spec("argosy-one").at("/template/spec/nodeSelector")).isEqualTo(yaml("pool: small"));
+    }
+
+    @Test
+    void aReplicaDrainsWithinItsGracePeriodUnlessItIsAlone() {
+        JsonNode broker = container(everything, "argosy-g1");
+
+        assertThat(texts(broker.at("/lifecycle/preStop/exec/command")))
+                .startsWith("argosy", "raft", "drain")
+                .endsWith("--wait", "60s");
+        assertThat(spec("argosy-g1")
+                        .at("/template/spec/terminationGracePeriodSeconds")
+                        .asInt())
+                .isEqualTo(120);
+        assertThat(broker.at("/resources/limits").has("cpu")).isFalse();
+        assertThat(container(everything, "argosy-one").has("lifecycle")).isFalse();
+    }
+
+    @Test
+    void anExternalAddressGetsOneLoadBalancerOrOnePerReplica() {
+        JsonNode third = everything.get("Service", "argosy-five-2-external");
+
+        assertThat(everything.all("Service"))
+                .filteredOn(service -> service.at("/spec/type").asText().equals("LoadBalancer"))
+                .hasSize(1 + 5);
+        assertThat(everything.get("Service", "argosy-one-external").at("/spec/ports"))
+                .isEqualTo(yaml("[{name: client, port: 443, targetPort: client}]"));
+        assertThat(third.at("/spec/ports/0/port").asInt()).isEqualTo(10913);
+        assertThat(third.at("/metadata/annotations")).isEqualTo(yaml("example.com/hostname: mq3.example.com"));
+        assertThat(third.at("/spec/selector/statefulset.kubernetes.io~1pod-name")
+                        .asText())
+                .isEqualTo("argosy-five-2");
+    }
+
+    @Test
+    void theCertificateHasEveryNameThatClientsAreGiven() {
+        JsonNode certificate = everything.get("Certificate", "argosy").get("spec");
+
+        assertThat(texts(certificate.get("dnsNames")))
+                .containsAll(texts(config("argosy-down").get("hosts")))
+                .contains("argosy", "argosy.mq.svc", "argosy.mq.svc.cluster.local", "argosy-namesrv-2.mq.svc")
+                .contains("argosy-g1.mq.svc", "mq5.example.com", "mq.example.com");
+        assertThat(texts(certificate.get("ipAddresses"))).containsExactly("192.0.2.1");
+        assertThat(spec("argosy-g1").findValuesAsText("secretName"))
+                .contains(certificate.get("secretName").asText());
+        assertThat(everything.get("Deployment", "argosy-console").toString()).doesNotContain("tls.key");
+    }
+
+    @Test
+    void onlyThePodsOfTheReleaseReachThePeerAdminAndRegistrationPorts() {
+        JsonNode policy = everything.get("NetworkPolicy", "argosy").get("spec");
+        List<JsonNode> rules = policy.get("ingress").valueStream().toList();
+
+        assertThat(rules.get(0).get("from"))
+                .singleElement()
+                .isEqualTo(yaml("podSelector: " + policy.get("podSelector")));
+        assertThat(rules.subList(1, rules.size()))
+                .extracting(rule -> rule.findValuesAsText("port"))
+                .containsExactly(List.of("8081", "10911"), List.of("8083", "10914"), List.of("8084"));
+        assertThat(rules.get(1).get("from")).isEqualTo(yaml("[{namespaceSelector: {matchLabels: {team: shop}}}]"));
+    }
+
+    @Test
+    void prometheusGetsTheShippedAlertsAndScrapesOneServiceUnderTheJobNameThatTheyExpect() throws Exception {
+        JsonNode monitor = everything.get("ServiceMonitor", "argosy");
+
+        assertThat(everything.get("PrometheusRule", "argosy").get("spec"))
+                .isEqualTo(yaml(Files.readString(Programs.HOME.resolve("packaging/monitoring/alerts.yaml"))));
+        assertThat(monitor.at("/spec/endpoints/0/relabelings/0/replacement").asText())
+                .startsWith("argosy");
+        assertThat(monitor.at("/metadata/labels/release").asText()).isEqualTo("prometheus");
+        assertThat(everything.all("Service"))
+                .filteredOn(service -> service.at("/metadata/labels")
+                        .properties()
+                        .containsAll(monitor.at("/spec/selector/matchLabels").properties()))
+                .extracting(Manifests::name)
+                .containsExactly("argosy-headless");
+    }
+
+    @Test
+    void theDefaultGroupCanBeOmittedAndOtherReleasesGetOtherNames() throws Exception {
+        String rendered = helm.runWithValues("groups: {g1: null, orders: {}}", "template", "shop", Helm.CHART)
+                .succeeded();
+
+        assertThat(Manifests.parse(rendered).all("StatefulSet"))
+                .extracting(Manifests::name)
+                .containsExactlyInAnyOrder("shop-argosy-orders", "shop-argosy-namesrv");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            groups: {g1: {replicas: 2}}                             | replicas
+            groups: {g1: {replica: 3}}                              | replica
+            groups: {g1: {bootstrapAt: now}}                        | bootstrapAt
+            groups: {G_1: {}}                                       | G_1
+            groups: {g1: null}                                      | from 1 to 10 broker groups
+            groups: {namesrv: {}}                                   | choose another name
+            groups: {a123456789b123456789c123456789d123456789e12345: {}} | at most 52
+            groups: {g1: {recoveryPods: [0]}}                       | needs stopped: true
+            groups: {g1: {stopped: true, recoveryPods: [3]}}        | ordinals below 3
+            broker: {address: mq.example.com}                       | address
+            broker: {address: "mq:70000"}                           | from 1 to 65535
+            {broker: {address: "mq:10911"}, groups: {g2: {}}}       | each broker group needs its own
+            broker: {config: {peer: {port: 1}}}                     | manages the configuration key peer.port
+            broker: {config: {bootstrap.at: "2027-01-15T09:00:00Z"}} | manages the configuration key bootstrap.at
+            tls: {required: true}                                   | needs a certificate
+            tls: {secretName: a, issuerRef: {name: b}}              | set only one
+            """)
+    void invalidValuesAreRejectedWithTheirCause(String values, String cause) throws Exception {
+        assertThat(helm.runWithValues(values, "template", "argosy", Helm.CHART).failed())
+                .contains(cause);
+    }
+
+    private JsonNode spec(String statefulSet) {
+        return everything.get("StatefulSet", statefulSet).get("spec");
+    }
+
+    private JsonNode config(String statefulSet) {
+        return yaml(everything.configFile(statefulSet));
+    }
+
+    private static JsonNode container(Manifests manifests, String statefulSet) {
+        return manifests.get("StatefulSet", statefulSet).at("/spec/template/spec/containers/0");
+    }
+
+    /** Runs {@code --check} with the mounted directories moved into the test's directory. */
+    private String check(Manifests manifests, String statefulSet, String server) throws Exception {
+        String config = manifests.configFile(statefulSet).replaceAll("/(etc|var/lib)/argosy", directory.toString());
+        Path file = Files.writeString(directory.resolve("config.yaml"), config);
+        Map<String, String> environment = Map.of(
+                "ARGOSY_SELF",
+                statefulSet + "-0",
+                // With a hosts file, the JVM sends no DNS queries for the names of the Services.
+                "ARGOSY_JAVA_OPTS",
+                "-XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=/dev/null");
+        return argosy(environment, server, "--config", file.toString(), "--check");
+    }
+
+    private static String argosy(Map<String, String> environment, String... arguments) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder(
+                Programs.concat(List.of(Programs.HOME.resolve("scripts/argosy").toString()), arguments));
+        builder.environment().putAll(environment);
+        return Programs.run(builder, "").succeeded();
+    }
+}

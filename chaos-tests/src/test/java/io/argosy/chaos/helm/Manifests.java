@@ -1,0 +1,57 @@
+package io.argosy.chaos.helm;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.ArrayList;
+import java.util.List;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+/** A list of Kubernetes resources. */
+record Manifests(List<JsonNode> resources) {
+
+    static final ObjectMapper JSON = new ObjectMapper();
+
+    static Manifests parse(String yaml) {
+        List<JsonNode> resources = new ArrayList<>();
+        for (Object document : new Load(LoadSettings.builder().build()).loadAllFromString(yaml)) {
+            if (document != null) {
+                resources.add(JSON.valueToTree(document));
+            }
+        }
+        return new Manifests(resources);
+    }
+
+    /** Parses a single YAML document. */
+    static JsonNode yaml(String text) {
+        return parse(text).resources().get(0);
+    }
+
+    static String name(JsonNode resource) {
+        return resource.at("/metadata/name").asText();
+    }
+
+    static List<String> texts(JsonNode array) {
+        return array.valueStream().map(JsonNode::asText).toList();
+    }
+
+    List<JsonNode> all(String kind) {
+        return resources.stream()
+                .filter(resource -> resource.path("kind").asText().equals(kind))
+                .toList();
+    }
+
+    JsonNode get(String kind, String name) {
+        return all(kind).stream()
+                .filter(resource -> name(resource).equals(name))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("there is no " + kind + " " + name));
+    }
+
+    /** Returns the configuration file of a StatefulSet's servers. */
+    String configFile(String statefulSet) {
+        return get("StatefulSet", statefulSet)
+                .at("/spec/template/metadata/annotations/argosy~1config")
+                .asText();
+    }
+}

@@ -1,0 +1,130 @@
+{{/* The labels and annotations of a pod. Takes a workload. */}}
+{{- define "argosy.podMetadata" -}}
+labels:
+  {{- merge (include "argosy.selector" . | fromYaml) (.podLabels | default dict) | toYaml | nindent 2 }}
+{{- $annotations := .podAnnotations | default dict | deepCopy }}
+{{- with .config }}
+{{- /* Unlike a ConfigMap, an annotation changes only when the pod is replaced. See ADR 49. */}}
+{{- $_ := set $annotations "argosy/config" (printf "%s\n" (toYaml .)) }}
+{{- end }}
+{{- with $annotations }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* The fields that the specs of all pods have, except for the containers. Takes a workload. */}}
+{{- define "argosy.podSpec" -}}
+{{- $values := .root.Values -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext:
+  {{- toYaml $values.podSecurityContext | nindent 2 }}
+{{- with $values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $field := list "serviceAccountName" "priorityClassName" "nodeSelector" "tolerations" }}
+{{- if get $ $field }}
+{{ pick $ $field | toYaml }}
+{{- end }}
+{{- end }}
+volumes:
+  - name: tmp
+    emptyDir: {}
+  - name: secret
+    secret:
+      secretName: {{ quote $values.clusterSecret.name }}
+      defaultMode: 288 # 0440
+      items:
+        - key: {{ quote $values.clusterSecret.key }}
+          path: cluster.secret
+  {{- with include "argosy.tlsSecret" .root }}
+  - name: tls
+    secret:
+      secretName: {{ quote . }}
+      defaultMode: 288 # 0440
+      items:
+        - {key: ca.crt, path: ca.crt}
+        {{- if $.config }}
+        - {key: tls.crt, path: tls.crt}
+        - {key: tls.key, path: tls.key}
+        {{- end }}
+  {{- end }}
+  {{- if .config }}
+  - name: config
+    downwardAPI:
+      items:
+        - path: {{ .component }}.yaml
+          fieldRef:
+            fieldPath: metadata.annotations['argosy/config']
+  {{- end }}
+  {{- with .volumes }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+
+{{/* The fields that all containers have. Takes a workload. */}}
+{{- define "argosy.container" -}}
+{{- $values := .root.Values -}}
+name: {{ .component }}
+image: {{ printf "%s:%s" $values.image.repository ($values.image.tag | default .root.Chart.AppVersion) | quote }}
+imagePullPolicy: {{ $values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+resources:
+  {{- toYaml .resources | nindent 2 }}
+{{- with .ports }}
+ports:
+  {{- range $name, $port := . }}
+  - {name: {{ $name }}, containerPort: {{ $port }}}
+  {{- end }}
+{{- end }}
+env:
+  {{- /* With these variables, "kubectl exec POD -- argosy ..." needs no connection options. */}}
+  - name: ARGOSY_ENDPOINTS
+    value: {{ include "argosy.namesrvAddresses" (dict "root" .root "port" 8081) }}
+  - name: ARGOSY_SECRET_FILE
+    value: /etc/argosy/secret/cluster.secret
+  {{- if include "argosy.tlsSecret" .root }}
+  - name: ARGOSY_TLS_CA
+    value: /etc/argosy/tls/ca.crt
+  {{- end }}
+  - name: ARGOSY_LOG_FORMAT
+    value: {{ $values.logFormat }}
+  {{- if eq .component "broker" }}
+  - name: ARGOSY_SELF
+    valueFrom:
+      fieldRef:
+        fieldPath: metadata.name
+  {{- end }}
+  {{- with .javaOptions }}
+  - name: ARGOSY_JAVA_OPTS
+    value: {{ quote . }}
+  {{- end }}
+  {{- with .env }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+volumeMounts:
+  {{- /* No mount has a subPath, because Kubernetes would not update it when the Secret changes. */}}
+  - {name: tmp, mountPath: /tmp}
+  - {name: secret, mountPath: /etc/argosy/secret, readOnly: true}
+  {{- if include "argosy.tlsSecret" .root }}
+  - {name: tls, mountPath: /etc/argosy/tls, readOnly: true}
+  {{- end }}
+  {{- if .config }}
+  - {name: config, mountPath: /etc/argosy/config, readOnly: true}
+  {{- end }}
+  {{- if .group }}
+  - {name: data, mountPath: /var/lib/argosy}
+  {{- end }}
+  {{- with .volumeMounts }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,76 @@
+{{- range $group := include "argosy.brokerGroups" . | fromJsonArray }}
+{{- $_ := set $group "root" $ }}
+
+{{- /* A time that is computed at each upgrade would allow a second bootstrap after the loss of all volumes. */}}
+{{- $installed := lookup "apps/v1" "StatefulSet" $.Release.Namespace .name | dig "spec" "template" "metadata" "annotations" "argosy/config" "" | fromYaml }}
+{{- with get $installed "bootstrap.at" }}
+{{- if and $group.bootstrapAt (ne . $group.bootstrapAt) }}
+{{- fail (printf "groups.%s.bootstrapAt must not change after the installation: set it to %s or remove it. If the broker group was never created, run 'argosy raft bootstrap'" $group.group .) }}
+{{- end }}
+{{- end }}
+
+{{- include "argosy.servers" . }}
+
+{{- if eq .address "shared" }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "argosy.metadata" (pick . "root" "name") | nindent 2 }}
+spec:
+  selector:
+    {{- include "argosy.selector" . | nindent 4 }}
+  ports:
+    - {name: client, port: {{ .ports.client }}, targetPort: client}
+{{- end }}
+
+{{- range $name, $balancer := .external }}
+{{- $service := $group.externalService }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "argosy.metadata" (dict "root" $ "name" $name) | nindent 2 }}
+  {{- with $service.annotations }}
+  annotations:
+    {{- range $key, $value := . }}
+    {{ quote $key }}: {{ replace "{slot}" ($balancer.slot | default "{slot}") $value | quote }}
+    {{- end }}
+  {{- end }}
+spec:
+  type: {{ $service.type }}
+  {{- with $service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  selector:
+    {{- include "argosy.selector" $group | nindent 4 }}
+    {{- with .pod }}
+    statefulset.kubernetes.io/pod-name: {{ . }}
+    {{- end }}
+  ports:
+    - {name: client, port: {{ .port }}, targetPort: client}
+{{- end }}
+
+{{- range $ordinal := .recoveryPods }}
+{{- $replica := printf "%s-%v" $group.name $ordinal }}
+{{- $claim := dict "name" "data" "persistentVolumeClaim" (dict "claimName" (printf "data-%s" $replica)) }}
+{{- $pod := omit $group "config" "ports" }}
+{{- $_ := set $pod "component" "recovery" }}
+{{- $_ := set $pod "volumes" (append ($group.volumes | default list) $claim) }}
+---
+apiVersion: v1
+kind: Pod
+metadata:
+  name: {{ $replica }}-recovery
+  namespace: {{ $.Release.Namespace | quote }}
+  {{- include "argosy.podMetadata" $pod | nindent 2 }}
+spec:
+  {{- include "argosy.podSpec" $pod | nindent 2 }}
+  terminationGracePeriodSeconds: 1
+  containers:
+    - {{ include "argosy.container" $pod | indent 6 | trim }}
+      # The image has no sleep command, so the shell waits for input.
+      command: [sh, -c, read line]
+      stdin: true
+{{- end }}
+{{- end }}

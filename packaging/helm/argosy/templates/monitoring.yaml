@@ -1,0 +1,33 @@
+{{- $monitoring := .Values.monitoring }}
+{{- $metadata := include "argosy.metadata" (dict "root" . "name" (include "argosy.name" .) "labels" $monitoring.labels) }}
+{{- if $monitoring.serviceMonitor }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  {{- $metadata | nindent 2 }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "argosy.releaseSelector" . | nindent 6 }}
+      app.kubernetes.io/component: metrics
+  endpoints:
+    - port: ops
+      interval: {{ $monitoring.interval }}
+      relabelings:
+        # The alert rules select jobs whose name starts with "argosy", and compare the servers of one job.
+        - {action: replace, targetLabel: job, replacement: argosy/{{ .Release.Namespace }}/{{ .Release.Name }}}
+        # Only "instance" may identify a server. The alert rules drop that label to keep firing after a leader change.
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+        - {action: labeldrop, regex: pod|container}
+{{- end }}
+{{- if $monitoring.prometheusRule }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  {{- $metadata | nindent 2 }}
+spec:
+  groups:
+    {{- (.Files.Get "files/alerts.yaml" | fromYaml).groups | required "files/alerts.yaml has no alert rules: copy the chart with the target of this symbolic link" | toYaml | nindent 4 }}
+{{- end }}

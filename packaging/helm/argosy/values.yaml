@@ -1,0 +1,134 @@
+# docs/operate/kubernetes.md has the procedures that use these values.
+
+image:
+  repository: argosy
+  # An empty tag means the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets with registry credentials.
+  pullSecrets: []
+
+# The existing Secret that holds the cluster secret. The chart never generates it, because a replaced cluster secret
+# makes the stored user secrets unreadable.
+clusterSecret:
+  name: argosy
+  key: cluster.secret
+
+# The broker groups, by name. A name has lower-case letters and digits, and starts with a letter.
+# Each entry can override every value under "broker". To omit g1, set it to null.
+groups:
+  g1:
+    # The replicas create the broker group if they all run with empty volumes within one hour after this time, such as
+    # 2027-01-15T09:00:00Z. Set it once and keep it. If it is empty, run "argosy raft bootstrap" yourself.
+    bootstrapAt: ""
+    # Stops all replicas of the broker group and keeps their volumes.
+    stopped: false
+    # Ordinals of stopped replicas, such as [0]. Each gets an idle pod with its volume, for "argosy raft recover".
+    recoveryPods: []
+
+# Defaults for all broker groups.
+broker:
+  # 1, 3 or 5. Before you lower this number, remove the replicas with "argosy raft remove".
+  replicas: 3
+  storage:
+    size: 100Gi
+    # An empty name means the default StorageClass.
+    className: ""
+  # The address that clients are given:
+  #   pods              one Service per replica, inside Kubernetes
+  #   shared            one Service for the broker group, inside Kubernetes
+  #   HOST:PORT         one load balancer for the broker group
+  #   HOST{slot}:PORT   one load balancer per replica; {slot} is the pod's ordinal plus one
+  address: pods
+  # The Services that are created for an address of the form HOST:PORT.
+  externalService:
+    # LoadBalancer, or ClusterIP behind your own TCP proxy.
+    type: LoadBalancer
+    # With one load balancer per replica, {slot} is also replaced in these values.
+    annotations: {}
+    loadBalancerSourceRanges: []
+  # Broker configuration keys, nested or dotted; see docs/reference/configuration.md.
+  config:
+    client:
+      # Clients need a user. With "everybody", they need none until you enable access control.
+      openTo: this-machine
+  # The memory includes the JVM of the preStop hook. There is no CPU limit, because throttling causes elections.
+  resources:
+    requests: {cpu: 1, memory: 3Gi}
+    limits: {memory: 3Gi}
+  # Additional JVM flags, such as -Xmx2g.
+  javaOptions: ""
+  # The following values have the Kubernetes meaning, and exist under "namesrv" and "console" too.
+  env: []
+  volumes: []
+  volumeMounts: []
+  podAnnotations: {}
+  podLabels: {}
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+  serviceAccountName: ""
+
+namesrv:
+  replicas: 2
+  # Name server configuration keys, nested or dotted.
+  config: {}
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+    limits: {memory: 512Mi}
+  javaOptions: ""
+
+console:
+  enabled: false
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+    limits: {memory: 1536Mi}
+
+# Placement of the replicas of each broker group, and of the name servers.
+spread:
+  # At most one pod per node. Disable this only for a test cluster.
+  nodes: true
+  # An even spread over zones. Disable this if your nodes lack the label topology.kubernetes.io/zone.
+  zones: true
+
+# text or json.
+logFormat: text
+
+# The certificate of the client ports. Set either issuerRef or secretName. Traffic between servers is always encrypted.
+tls:
+  # A cert-manager issuer, such as {name: my-ca, kind: ClusterIssuer}. It must provide ca.crt.
+  issuerRef: {}
+  # An existing Secret with tls.crt, tls.key and ca.crt.
+  secretName: ""
+  # Rejects plaintext clients.
+  required: false
+  # For the names in the cert-manager Certificate.
+  clusterDomain: cluster.local
+  extraDnsNames: []
+
+# Only the pods of this release can reach the peer, admin and registration ports. Each list holds the NetworkPolicy peers
+# that can reach other ports. An empty list admits every source.
+networkPolicy:
+  enabled: true
+  clientsFrom: []
+  metricsFrom:
+    - namespaceSelector: {}
+  consoleFrom:
+    - podSelector: {}
+
+# Resources for the Prometheus Operator.
+monitoring:
+  serviceMonitor: false
+  prometheusRule: false
+  # The labels by which your Prometheus selects both resources.
+  labels: {}
+  interval: 30s
+
+# The security context of all pods. On OpenShift, set the three IDs to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
