@@ -136,7 +136,7 @@ public final class AccessTable {
                 settings.getAccess(),
                 accounts,
                 everyone,
-                keeper.isPresent() || settings.getUsersCount() == 0,
+                keeper.isPresent() || settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0),
                 // Signature expiry is always checked while access control only logs violations. Nothing is rejected in
                 // that mode, and the check shows operators which clients have a wrong clock.
                 settings.getSignaturesEnd() || settings.getAccess() == AccessMode.ACCESS_MODE_LOG,

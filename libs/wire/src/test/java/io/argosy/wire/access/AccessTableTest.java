@@ -69,6 +69,16 @@ class AccessTableTest {
     }
 
     @Test
+    void usersWithoutSecretsAreRejectedWithoutBlamingTheClusterSecret() {
+        AccessTable withoutSecrets = AccessTable.of(
+                ClusterSettings.newBuilder().addUsers(user("shop")).build(), CLUSTER);
+
+        assertThat(withoutSecrets.canVerify()).isTrue();
+        assertThat(withoutSecrets.identify(header("shop", SIGNATURE), SIGNED).isUnknownKey())
+                .isTrue();
+    }
+
+    @Test
     void aRightIsOneWordForAShell() {
         assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders").toArguments())
                 .isEqualTo("publish topic:orders");

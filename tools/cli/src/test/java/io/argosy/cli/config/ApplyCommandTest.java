@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code argosy export} and {@code argosy apply} against one cluster with two broker groups. */
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ApplyCommandTest {
 
     private static final String SECRET = "a-secret-that-no-export-shows";
+    private static final String LONG_RUN_ONLY = "SKIPPED: run it with scripts/verify.sh -Dargosy.long=true";
 
     private Path folder;
     private DevCluster cluster;
@@ -192,6 +194,7 @@ final class ApplyCommandTest {
     }
 
     @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN_ONLY)
     void omittedSettingsStayAndListedOnesCanReturnToTheirDefaults() throws IOException {
         ok(apply("""
                 groups: {mail: {attempts: 30, delays: 5s, ack-timeout: 1m, if-all-fail: go-on, keep-filters: 1h}}
@@ -268,6 +271,7 @@ final class ApplyCommandTest {
     }
 
     @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN_ONLY)
     void aRerunCompletesATopicThatOnlyOneOfItsBrokerGroupsCreated() throws IOException {
         argosy("topic create half --queues 3 --broker-group g2");
         String file = "topics: {half: {queues: 7, broker-group: [g2, g1], permission: write}}";
