@@ -373,6 +373,7 @@ public final class AdminClient implements AutoCloseable {
     private <T> T call(String address, boolean othersFollow, Function<AdminBlockingStub, T> call) {
         secret.ifPresent(
                 ClusterSecret::reload); // Reload the secret, which may be rotated during a long-running command.
+        boolean reused = channels.containsKey(address);
         ManagedChannel channel = channelTo(address, time.toConnect(address, othersFollow));
         try {
             return call.apply(transport.prepare(AdminGrpc.newBlockingStub(channel)
@@ -381,6 +382,16 @@ public final class AdminClient implements AutoCloseable {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
                 time.markUnresponsive(address);
                 channel.shutdown(); // Reconnecting detects the replica's recovery sooner than another request would.
+            }
+            // The cluster secret authenticates one connection. A channel that has reconnected to a restarted broker is
+            // unauthenticated, or cannot be used until its backoff ends.
+            Status.Code code = e.getStatus().getCode();
+            if (hasSecret() && (code == Status.Code.UNAUTHENTICATED || code == Status.Code.UNAVAILABLE)) {
+                channels.remove(address, channel);
+                channel.shutdown();
+                if (reused && code == Status.Code.UNAUTHENTICATED) {
+                    return call(address, othersFollow, call);
+                }
             }
             throw transport.explain(address, e.getStatus());
         }
