@@ -1,5 +1,6 @@
 package io.argosy.client;
 
+import com.google.protobuf.ByteString;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.client.internal.FetchStreamClient;
@@ -31,9 +32,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +50,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             MarshallerOverrides.aliasing(MessagingServiceGrpc.getPullMessageMethod());
 
     private static final long SOON_MILLIS = 20;
+
+    /** How often a waiting poll checks whether a broker group was replaced, and how often a reload is retried. */
+    private static final Duration RECHECK = Duration.ofSeconds(1);
 
     /**
      * The maximum number of bytes that one fetch request asks for. Requests ask for less if the prefetch buffer is
@@ -84,6 +90,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private final int bufferMessagesMax;
     private final long bufferBytesMax;
     private final Duration longPolling;
+    private final Function<QueueRef, CompletableFuture<Long>> resumeOffset;
     /**
      * Guards the fields below. A lock is needed because {@link #poll} waits for network threads to fill the buffers.
      */
@@ -92,6 +99,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private final Condition filled = lock.newCondition();
     private final Map<QueueRef, QueuePrefetcher> readers = new LinkedHashMap<>();
     private final Map<String, FetchStreamClient> fetchLinks = new HashMap<>();
+    /** The UUID of each broker group, by name, to which the positions of its queues refer. */
+    private final Map<String, ByteString> groupUuids = new HashMap<>();
+
     private final Deque<QueuePrefetcher> withMessages = new ArrayDeque<>();
     /**
      * The per-queue prefetchers that have stopped fetching because the buffer shared by all queues is full. They resume
@@ -102,7 +112,15 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private long bufferedBytes;
     private boolean closed;
 
-    PrefetchBuffer(ClusterLink link, RequestHeaderSigner identity, String group, Filter filter, Limits limits) {
+    /** @param resumeOffset looks up the offset at which the consumer group resumes reading a queue */
+    PrefetchBuffer(
+            ClusterLink link,
+            RequestHeaderSigner identity,
+            String group,
+            Filter filter,
+            Limits limits,
+            Function<QueueRef, CompletableFuture<Long>> resumeOffset) {
+        this.resumeOffset = resumeOffset;
         this.link = link;
         this.identity = identity;
         this.group = group;
@@ -117,6 +135,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     public void begin(QueueRef queue, long offset) {
         locked(() -> {
             requireOpen();
+            groupUuids.putIfAbsent(queue.group(), ByteString.EMPTY);
+            reloadIfReplaced();
             readers.computeIfAbsent(queue, this::newReader).restart(offset);
         });
     }
@@ -125,12 +145,13 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     public OptionalLong end(QueueRef queue) {
         lock.lock();
         try {
+            reloadIfReplaced();
             QueuePrefetcher reader = readers.remove(queue);
             if (reader == null) {
                 return OptionalLong.empty();
             }
             reader.stop();
-            return OptionalLong.of(reader.position);
+            return reader.reloading ? OptionalLong.empty() : OptionalLong.of(reader.position);
         } finally {
             lock.unlock();
         }
@@ -138,7 +159,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
     /** Restarts reading the queue at the given offset. */
     void seek(QueueRef queue, long offset) {
-        locked(() -> reader(queue).restart(offset));
+        locked(() -> {
+            reloadIfReplaced();
+            reader(queue).restart(offset);
+        });
     }
 
     /** Returns the offset of the next message that {@link #poll} will return. */
@@ -156,6 +180,36 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         Map<QueueRef, Long> positions = new LinkedHashMap<>();
         locked(() -> readers.forEach((queue, reader) -> positions.put(queue, reader.position)));
         return positions;
+    }
+
+    /** Returns the positions that can be committed: all except those that refer to a replaced broker group. */
+    Map<QueueRef, Long> validPositions() {
+        Map<QueueRef, Long> positions = new LinkedHashMap<>();
+        locked(() -> {
+            reloadIfReplaced();
+            readers.values().stream()
+                    .filter(reader -> !reader.reloading)
+                    .forEach(reader -> positions.put(reader.queue, reader.position));
+        });
+        return positions;
+    }
+
+    /**
+     * Reloads the positions in each broker group whose UUID has changed. Such a group was restored from a backup or
+     * created again, and uses the old group's later offsets for other messages.
+     */
+    private void reloadIfReplaced() {
+        for (Map.Entry<String, ByteString> known : groupUuids.entrySet()) {
+            ByteString current = link.uuid(known.getKey());
+            if (!current.isEmpty()
+                    && !current.equals(known.getValue())
+                    && !known.setValue(current).isEmpty()) {
+                log.warn("the broker group was replaced; resuming at its committed offsets group={}", known.getKey());
+                readers.values().stream()
+                        .filter(reader -> reader.queue.group().equals(known.getKey()))
+                        .forEach(QueuePrefetcher::reload);
+            }
+        }
     }
 
     /**
@@ -186,6 +240,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 if (otherwise.getAsBoolean()) {
                     return Optional.empty();
                 }
+                reloadIfReplaced();
                 QueuePrefetcher reader = withMessages.poll();
                 if (reader != null) {
                     return Optional.of(reader.take());
@@ -194,7 +249,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 if (leftNanos <= 0) {
                     return Optional.empty();
                 }
-                long unused = filled.awaitNanos(leftNanos);
+                long unused = filled.awaitNanos(Math.min(leftNanos, RECHECK.toNanos()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -266,6 +321,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         final QueueRef queue;
         long position;
         long nextFetch;
+        /** Whether {@link #position} refers to a replaced broker group, and the new position is being looked up. */
+        boolean reloading;
+
         private int turn;
         private boolean waiting;
         private int restarts;
@@ -277,9 +335,28 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         void restart(long offset) {
             stop();
+            reloading = false;
             position = offset;
             nextFetch = offset;
             fetch();
+        }
+
+        /** Restarts at the consumer group's offset in the current broker group, unless that would skip messages. */
+        void reload() {
+            stop();
+            reloading = true;
+            int lookup = nextTurn();
+            var unused = resumeOffset
+                    .apply(queue)
+                    .whenComplete((offset, failed) -> arrived(lookup, () -> {
+                        if (failed == null) {
+                            restart(Math.min(offset, position));
+                        } else {
+                            log.warn("cannot look up the committed offset; retrying queue={}", queue, failed);
+                            int pause = nextTurn();
+                            link.after(RECHECK.toMillis(), () -> arrived(pause, this::reload));
+                        }
+                    }));
         }
 
         void restartInNewTopic(long offset) {

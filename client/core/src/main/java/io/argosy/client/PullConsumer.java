@@ -35,6 +35,9 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Messages are not acknowledged individually; {@link #commit} stores the offsets. The consumer prefetches into a
  * bounded buffer. It is thread-safe, but only one thread may call {@link #poll}.
+ *
+ * <p>When a broker group is restored from a backup, its later offsets are used again for other messages. The consumer
+ * then goes back to the committed offsets of that broker group, or to the beginning of a queue that has none.
  */
 public final class PullConsumer implements AutoCloseable {
 
@@ -57,7 +60,7 @@ public final class PullConsumer implements AutoCloseable {
         RequestHeaderSigner identity = client.newIdentity();
         this.offsets = new OffsetClient(link, identity, group);
         var bufferLimits = new PrefetchBuffer.Limits(builder.batchMax, builder.bufferBytesMax, builder.longPolling);
-        this.buffer = new PrefetchBuffer(link, identity, group, filter, bufferLimits);
+        this.buffer = new PrefetchBuffer(link, identity, group, filter, bufferLimits, offsets::next);
         this.sessions = new BrokerSessions(
                 link,
                 identity,
@@ -233,7 +236,7 @@ public final class PullConsumer implements AutoCloseable {
      */
     public void commit() {
         List<CompletableFuture<UpdateOffsetResponse>> answers = new ArrayList<>();
-        buffer.positions()
+        buffer.validPositions()
                 .forEach((queue, offset) -> answers.add(offsets.commit(queue, offset, offsets.defaultTimeout())));
         answers.forEach(ArgosyClient::await);
         shared.committed();

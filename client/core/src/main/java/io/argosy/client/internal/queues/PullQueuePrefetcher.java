@@ -9,7 +9,10 @@ public interface PullQueuePrefetcher {
     /** Starts reading the queue at the offset, or restarts it there if it is already being read. */
     void begin(QueueRef queue, long offset);
 
-    /** Stops reading the queue. Returns the offset after the last polled message, or empty if it was not being read. */
+    /**
+     * Stops reading the queue. Returns the offset after the last polled message; empty if the queue was not being read,
+     * or if that offset refers to a broker group that has been replaced.
+     */
     OptionalLong end(QueueRef queue);
 
     /**
