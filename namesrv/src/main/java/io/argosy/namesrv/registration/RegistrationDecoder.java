@@ -65,6 +65,13 @@ final class RegistrationDecoder {
                 fence.getGroupName(), uuid(fence.getGroupUuid()), fence.getRecoveryEpoch(), fence.getTerm(), leaderId);
     }
 
+    /** Returns the UUID of the broker group whose backup the sender's group has taken over, if any. */
+    static Optional<UUID> replacedGroup(FullState state) {
+        return state.getReplacedGroupUuid().isEmpty()
+                ? Optional.empty()
+                : Optional.of(uuid(state.getReplacedGroupUuid()));
+    }
+
     private static UUID uuid(ByteString bytes) {
         if (bytes.size() != 16) {
             throw new IllegalArgumentException("group_uuid has " + bytes.size() + " bytes, not 16");

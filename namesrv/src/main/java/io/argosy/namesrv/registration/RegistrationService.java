@@ -90,6 +90,8 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
             return switch (update.getUpdateCase()) {
                 case FULL -> {
                     ReplicaRegistration state = RegistrationDecoder.registered(update.getFull());
+                    RegistrationDecoder.replacedGroup(update.getFull())
+                            .ifPresent(replaced -> session.replaces(state.fence(), replaced));
                     yield update.getFull().getGone() ? session.gone(state) : session.full(state, nowNanos);
                 }
                 case DELTA ->

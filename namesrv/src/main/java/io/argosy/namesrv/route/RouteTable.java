@@ -12,11 +12,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -47,6 +49,9 @@ public final class RouteTable {
      * replica that does not know of the removal and tries to register again.
      */
     private final Deque<RegistrationFencingToken> gone = new ArrayDeque<>();
+
+    /** The broker groups that were replaced by a take-over of their backup, each with its successor, oldest first. */
+    private final Map<UUID, UUID> successors = new LinkedHashMap<>();
 
     private long sessions;
     private volatile Namespaces namespaces = Namespaces.NONE;
@@ -147,6 +152,19 @@ public final class RouteTable {
                     learnNamespaces();
                 }
                 return wasRemoved(left);
+            }
+        }
+
+        /**
+         * Handles a replica's report that its broker group has taken over the backup of another one. Frees the name if
+         * that group holds it, and rejects that group's later registrations.
+         */
+        public void replaces(RegistrationFencingToken successor, UUID replaced) {
+            synchronized (RouteTable.this) {
+                if (successors.put(replaced, successor.groupUuid()) == null && successors.size() > GONE_MAX) {
+                    successors.remove(successors.keySet().iterator().next());
+                }
+                owners.release(successor.groupName(), replaced);
             }
         }
 
@@ -376,6 +394,13 @@ public final class RouteTable {
 
     private Optional<Rejected> refusal(ReplicaRegistration state, long nowNanos) {
         RegistrationFencingToken fence = state.fence();
+        UUID successor = successors.get(fence.groupUuid());
+        if (successor != null) {
+            return Optional.of(new Rejected(
+                    "broker group " + fence.groupName() + " was replaced by group " + successor
+                            + ", which has taken over its backup: stop this process",
+                    false));
+        }
         BrokerGroupRouteState group = groups.get(fence.groupName());
         if (group == null || group.isExpired() || !group.groupUuid.equals(fence.groupUuid())) {
             return owners.rejection(state, group != null && group.anyConnected(), nowNanos);

@@ -43,6 +43,25 @@ final class BrokerGroupNameOwnersTest {
     }
 
     @Test
+    void aGroupThatTookOverTheBackupGetsTheNameFromTheConnectedOriginal() {
+        pass(BrokerGroupNameOwners.GRACE);
+        RegistrationSession original = table.open();
+        RegistrationSession successor = table.open();
+        full(original, OWNER, Duration.ofHours(1));
+        var token = new RegistrationFencingToken("g1", STRANGER, 0, 1, Optional.empty());
+
+        successor.replaces(token, new UUID(3, 3));
+        assertThat(full(successor, STRANGER, NEVER))
+                .as("it replaces a third group")
+                .isInstanceOf(Rejected.class);
+        successor.replaces(token, OWNER);
+
+        assertThat(full(successor, STRANGER, NEVER)).isEqualTo(new Accepted());
+        assertThat(full(original, OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
+        assertThat(onlyGroup()).isEqualTo(STRANGER);
+    }
+
+    @Test
     void aGroupThatNobodyKnowsGetsAFreeNameSecondsAfterTheStart() {
         RegistrationSession newborn = table.open();
         assertThat(full(newborn, OWNER, NEVER)).isEqualTo(new Rejected(reason(newborn), true));
