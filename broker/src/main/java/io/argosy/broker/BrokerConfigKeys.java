@@ -309,6 +309,9 @@ final class BrokerConfigKeys {
             BackupConfigKeys.S3_REGION,
             BackupConfigKeys.S3_PATH_STYLE,
             BackupConfigKeys.S3_CREATE_ONLY_HEADER,
+            RestoreConfigKeys.FROM,
+            RestoreConfigKeys.TO,
+            RestoreConfigKeys.TIMELINE,
             REGISTRATION_HEARTBEAT);
 
     private BrokerConfigKeys() {}

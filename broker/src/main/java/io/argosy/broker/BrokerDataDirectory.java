@@ -6,9 +6,11 @@ import io.argosy.broker.hosts.HostList;
 import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.leader.retention.LogSizeLimit;
 import io.argosy.broker.protocol.admin.ReplicaStopReasonExchange;
+import io.argosy.broker.restore.RestoreFile;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateCorruptionPolicy;
 import io.argosy.broker.state.store.StateStoreException;
+import io.argosy.proto.v1.RestoreInfo;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
@@ -22,7 +24,9 @@ import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.server.process.ExitCode;
 import io.argosy.server.process.ServerStartException;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /** The open data directory of a broker, with the Raft log and the state store. */
@@ -33,6 +37,8 @@ final class BrokerDataDirectory {
     final StoreHolder handOver;
     final RocksStateStore state;
     final LogSizeLimit logLimit;
+    /** The restore from a backup that created this directory, if there was one. */
+    final Optional<RestoreInfo> restored;
 
     /**
      * Opens the log and the state store.
@@ -43,6 +49,7 @@ final class BrokerDataDirectory {
             BrokerContext context, Disk disk, ReplicaStopReasonExchange stops, ComponentLifecycle lifecycle) {
         BrokerConfig config = context.config;
         this.disk = disk;
+        restored = finishedRestore(config, disk);
         logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), freeSpace(disk, config.dataFolder()));
         store = openStore(config, context.raftConfig, disk);
         handOver = new StoreHolder(store);
@@ -57,6 +64,32 @@ final class BrokerDataDirectory {
                     context.failure.failed(FatalErrorHandler.STATE_DAMAGED, e);
                 }));
         lifecycle.onStop("state", state);
+    }
+
+    static RestoreFile restoreFile(BrokerConfig config, Disk disk) {
+        try {
+            return RestoreFile.open(disk, config.dataFolder());
+        } catch (IOException e) {
+            throw new ServerStartException(
+                    ExitCode.START_FAILED, "cannot open data directory " + config.dataFolder() + ": " + e, e);
+        }
+    }
+
+    private static Optional<RestoreInfo> finishedRestore(BrokerConfig config, Disk disk) {
+        RestoreFile file = restoreFile(config, disk);
+        if (file.isUnfinished()) {
+            throw new ServerStartException(
+                    ExitCode.DATA_FOLDER_REFUSED,
+                    "data directory " + config.dataFolder() + " contains an unfinished restore: set restore.from again"
+                            + " and run 'argosy backup promote', or start with an empty directory");
+        }
+        Map<Integer, String> adminAddresses = new TreeMap<>();
+        config.replicas()
+                .forEach((id, addresses) ->
+                        adminAddresses.put(id, addresses.admin().toString()));
+        return file.finishedRestore()
+                .map(info ->
+                        info.toBuilder().putAllAdminAddresses(adminAddresses).build());
     }
 
     private static DiskReplicaStore openStore(BrokerConfig config, RaftConfig raftConfig, Disk disk) {

@@ -310,6 +310,7 @@ final class BrokerListenerWiring {
                         .setDetail(server.detail())
                         .setEncryption(server.encryption())));
         replica.transport.copyRejection().ifPresent(response::setKeptOut);
+        replica.folder.restored.ifPresent(response::setRestore);
         boolean openToAll = replica.rights.ignoresKeys()
                 && !config.listen().client().resolve().getAddress().isLoopbackAddress();
         response.setRecentLeaderChanges(leaderChanges.recentCount())

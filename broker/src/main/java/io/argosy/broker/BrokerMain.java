@@ -1,6 +1,7 @@
 package io.argosy.broker;
 
 import io.argosy.broker.ConfigReloader.ConfigSource;
+import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.raft.node.FatalErrorHandler;
 import io.argosy.raft.storage.Disk;
 import io.argosy.raft.storage.FileSystemDisk;
@@ -40,6 +41,7 @@ public final class BrokerMain {
     public static void run(String[] args, Disk disk, InstantSource clock) {
         new ServerLauncher("broker", BrokerConfigKeys.ALL, config -> {
                     BrokerConfig bound = BrokerConfigKeys.configOf(config);
+                    Optional<RestoreConfig> restore = RestoreConfigKeys.configOf(config);
                     // Load the cluster secret and the certificates now, so that a dry run with --check reports the same
                     // unusable files as a real start would.
                     var unused = new BrokerContext(bound, clock, FatalErrorHandler.HALT);
@@ -54,9 +56,13 @@ public final class BrokerMain {
                         @Override
                         public AutoCloseable start(Supplier<ResolvedConfig> again) {
                             var source = new ConfigSource(config, again);
-                            return BrokerSupervisor.start(
+                            Supplier<AutoCloseable> broker = () -> BrokerSupervisor.start(
                                     () -> Broker.start(bound, source, disk, clock, FatalErrorHandler.HALT),
                                     FatalErrorHandler.HALT);
+                            return restore.isEmpty()
+                                    ? broker.get()
+                                    : RestoringBroker.start(
+                                            bound, restore.get(), disk, clock, FatalErrorHandler.HALT, broker);
                         }
 
                         @Override

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.LeadershipView.View;
 import io.argosy.broker.protocol.registration.GroupNameTenureTracker;
@@ -113,6 +114,10 @@ final class RegistrationWiring {
                         uuid,
                         replica.folder.store.recoveryEpoch(),
                         status.term(),
-                        view.self() && view.term() == status.term()));
+                        view.self() && view.term() == status.term(),
+                        replica.folder
+                                .restored
+                                .map(restore -> restore.getPromotion().getReplacedGroupUuid())
+                                .orElse(ByteString.EMPTY)));
     }
 }

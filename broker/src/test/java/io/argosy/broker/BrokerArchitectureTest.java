@@ -38,7 +38,7 @@ class BrokerArchitectureTest {
     private static final String[] STATE = packages("state");
     private static final String[] API = packages("api");
     private static final String[] LEADER = packages("leader");
-    private static final String[] PROTOCOLS = packages("protocol", "metrics", "log.search");
+    private static final String[] PROTOCOLS = packages("protocol", "metrics", "log.search", "restore");
 
     /** These packages assemble the process and may use every layer. */
     private static final String[] ASSEMBLY = {ROOT, ROOT + ".hosts"};

@@ -1,5 +1,8 @@
 package io.argosy.broker.leader.backup;
 
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.StoreOptions;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -45,6 +48,17 @@ public record BackupConfig(
                 DEFAULT.checkpointInterval,
                 0,
                 S3.DEFAULT);
+    }
+
+    /** Returns the options with which the object store is opened. */
+    public StoreOptions storeOptions() {
+        return new StoreOptions(
+                s3.endpoint, s3.region, s3.pathStyle, s3.createOnlyHeader, StoreOptions.DEFAULT.requestTimeout());
+    }
+
+    /** Reads the encryption keys from the key file. */
+    public ArchiveKeys loadKeys() throws IOException {
+        return keyFile.isPresent() ? ArchiveKeys.load(keyFile.get()) : ArchiveKeys.NONE;
     }
 
     /** Returns a copy with other intervals. */

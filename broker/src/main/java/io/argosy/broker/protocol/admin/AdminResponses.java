@@ -17,9 +17,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletionException;
 
 /** Builds the statuses and other common parts of admin responses. */
-final class AdminResponses {
+public final class AdminResponses {
 
-    static final AdminStatus OK =
+    public static final AdminStatus OK =
             AdminStatus.newBuilder().setCode(AdminCode.ADMIN_CODE_OK).build();
 
     private static final int PAGE_DEFAULT = 1000;
@@ -27,7 +27,7 @@ final class AdminResponses {
 
     private AdminResponses() {}
 
-    static AdminStatus status(AdminCode code, String message) {
+    public static AdminStatus status(AdminCode code, String message) {
         return AdminStatus.newBuilder().setCode(code).setMessage(message).build();
     }
 
@@ -79,14 +79,14 @@ final class AdminResponses {
 
     /** Builds a response for the given RPC that contains only a status. */
     @SuppressWarnings("unchecked") // The result is built from the RPC's own response prototype.
-    static <A> A of(MethodDescriptor<?, A> method, AdminStatus status) {
+    public static <A> A of(MethodDescriptor<?, A> method, AdminStatus status) {
         Message empty = (Message) ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype();
         return (A) empty.newBuilderForType()
                 .setField(empty.getDescriptorForType().findFieldByName("status"), status)
                 .build();
     }
 
-    static <T> void respond(StreamObserver<T> answers, T answer) {
+    public static <T> void respond(StreamObserver<T> answers, T answer) {
         answers.onNext(answer);
         answers.onCompleted();
     }

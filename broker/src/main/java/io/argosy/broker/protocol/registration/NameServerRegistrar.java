@@ -256,6 +256,7 @@ public final class NameServerRegistrar implements AutoCloseable {
                                         .toList())
                                 .setLeaving(topics.stage() == BrokerGroupStage.LEAVING)
                                 .setGone(topics.stage() == BrokerGroupStage.GONE)
+                                .setReplacedGroupUuid(now.replacedGroupUuid())
                                 .setNamespaces(namespaces.get())
                                 .addAllRetries(retries.get())
                                 .setAutoCreate(AutoCreate.newBuilder()

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.registration;
 
+import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.GroupFence;
 import io.argosy.wire.route.DescribeClusterService;
 import java.util.UUID;
@@ -9,8 +10,19 @@ import java.util.UUID;
  *
  * @param recoveryEpoch the number of forced recoveries of the group
  * @param leading whether this replica is the leader; only a leader claims the term at the name servers
+ * @param replacedGroupUuid the group whose backup this one has taken over; otherwise empty
  */
-public record ReportedRaftState(String groupName, UUID groupUuid, long recoveryEpoch, long term, boolean leading) {
+public record ReportedRaftState(
+        String groupName,
+        UUID groupUuid,
+        long recoveryEpoch,
+        long term,
+        boolean leading,
+        ByteString replacedGroupUuid) {
+
+    public ReportedRaftState(String groupName, UUID groupUuid, long recoveryEpoch, long term, boolean leading) {
+        this(groupName, groupUuid, recoveryEpoch, term, leading, ByteString.EMPTY);
+    }
 
     GroupFence fence(int self) {
         return GroupFence.newBuilder()

@@ -9,6 +9,7 @@ import picocli.CommandLine.Command;
         description = "Backs up broker groups continuously to a bucket or a directory, and restores them.",
         subcommands = {
             BackupStatusCommand.class,
+            PromoteCommand.class,
         },
         footer = "argosy backup status")
 public final class BackupCommand extends ParentCommand {}

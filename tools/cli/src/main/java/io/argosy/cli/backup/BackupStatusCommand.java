@@ -6,20 +6,37 @@ import io.argosy.admin.query.DescribeBackup;
 import io.argosy.admin.query.ListResult;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
 import io.argosy.cli.output.TerminalTable;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** {@code argosy backup status}: shows the backup of each broker group. */
 @Command(
         name = "status",
         description = {
             "Shows the state of the backup, its lag, the earliest restorable time and the gaps.",
-            "LAG is the age of the oldest committed log entry that is not in the backup."
+            "LAG is the age of the oldest committed log entry that is not in the backup.",
+            "With --admin, the command shows the replay of a restore or a standby instead. LAG is then the age of the"
+                    + " last replayed entry."
         },
-        footer = "argosy backup status")
+        footer = {"argosy backup status", "argosy backup status --admin standby1:10913"})
 final class BackupStatusCommand extends MultiBrokerGroupCommand {
+
+    @Option(
+            names = "--admin",
+            split = ",",
+            paramLabel = "HOST:PORT",
+            description =
+                    "Admin address of any replica of each broker group that is being restored, separated by commas")
+    private List<String> restoring = new ArrayList<>();
 
     @Override
     protected void run(AdminClient admin, BrokerGroupFanOut each) {
+        if (!restoring.isEmpty()) {
+            RestoreStatus.show(common, each, RestoringGroup.find(admin, restoring));
+            return;
+        }
         ListResult<DescribeBackup.Row> rows = new DescribeBackup().run(admin, each);
         common.output().list(rows, () -> text(rows));
     }

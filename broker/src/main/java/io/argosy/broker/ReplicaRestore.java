@@ -1,0 +1,131 @@
+package io.argosy.broker;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ObjectStore;
+import io.argosy.archive.ObjectStores;
+import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.broker.restore.ArchiveOpener;
+import io.argosy.broker.restore.RestoreConfig;
+import io.argosy.broker.restore.RestoreListener;
+import io.argosy.broker.restore.RestoringReplica;
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.server.config.HostPort;
+import io.argosy.server.ops.MetricsAndHealthServer;
+import io.argosy.server.ops.ReadinessChecks;
+import io.argosy.server.ops.ServerMetrics;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.server.process.ServerStartException;
+import io.argosy.server.process.ServerVersion;
+import io.argosy.wire.auth.PeerAuthenticator;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Assembles a replica that is restored from a backup, with its admin and metrics ports. The client and peer ports stay
+ * closed, so the replica can neither serve clients nor be bootstrapped as part of an empty broker group.
+ */
+public final class ReplicaRestore implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(ReplicaRestore.class);
+
+    private final ComponentLifecycle lifecycle;
+    private final RestoringReplica replica;
+
+    /**
+     * Starts or resumes the restore of a replica whose data directory belongs to no running broker group.
+     *
+     * @throws ServerStartException if the start fails; its message says how to fix the problem
+     */
+    public static ReplicaRestore start(BrokerConfig config, RestoreConfig restore) {
+        return start(config, restore, new FileSystemDisk(), InstantSource.system());
+    }
+
+    static ReplicaRestore start(BrokerConfig config, RestoreConfig restore, Disk disk, InstantSource clock) {
+        return ComponentLifecycle.start(lifecycle -> new ReplicaRestore(config, restore, disk, clock, lifecycle));
+    }
+
+    private ReplicaRestore(
+            BrokerConfig config, RestoreConfig restore, Disk disk, InstantSource clock, ComponentLifecycle lifecycle) {
+        this.lifecycle = lifecycle;
+        BrokerContext context = new BrokerContext(config, clock, FatalErrorHandler.HALT);
+        SortedMap<Integer, HostPort> adminAddresses = new TreeMap<>();
+        config.replicas().forEach((id, addresses) -> adminAddresses.put(id, addresses.admin()));
+        try {
+            replica = lifecycle.add(
+                    "restore",
+                    new RestoringReplica(new RestoringReplica.Dependencies(
+                            restore,
+                            config.backup().url().isPresent(),
+                            openArchive(config, restore, lifecycle),
+                            context.raftConfig,
+                            config.memory().stateBytes(),
+                            disk,
+                            adminAddresses,
+                            context.prover,
+                            context.credentials::reload,
+                            clock,
+                            context.nanoClock,
+                            context.random)));
+        } catch (IOException e) {
+            throw ServerStartException.badFile("the state of the restore", e);
+        }
+        openOps(config, restore, lifecycle);
+        try {
+            var authenticator = new PeerAuthenticator(context.credentials, context.random, context.nanoClock);
+            lifecycle.add("admin", new RestoreListener(config.listen().admin().resolve(), replica, authenticator));
+        } catch (IOException e) {
+            throw ServerStartException.cannotListen("admin", config.listen().admin(), e);
+        }
+        replica.start();
+        log.info(
+                "started a restore group={} replica={} from={} to={} admin={} data={}",
+                config.group(),
+                config.replica(),
+                restore.from(),
+                restore.to().map(Object::toString).orElse("newest"),
+                config.listen().admin(),
+                config.dataFolder().toAbsolutePath());
+    }
+
+    private static ArchiveOpener openArchive(BrokerConfig config, RestoreConfig restore, ComponentLifecycle lifecycle) {
+        BackupConfig backup = config.backup();
+        try {
+            var unused = backup.loadKeys(); // An unusable key file fails the start.
+            ObjectStore store = lifecycle.add("backup store", ObjectStores.open(restore.from(), backup.storeOptions()));
+            return () -> new Archive(store, backup.loadKeys(), config.group());
+        } catch (IOException | IllegalArgumentException e) {
+            throw ServerStartException.badFile("restore.from and backup.keyFile", e);
+        }
+    }
+
+    private void openOps(BrokerConfig config, RestoreConfig restore, ComponentLifecycle lifecycle) {
+        ServerMetrics metrics = lifecycle.add("metrics", new ServerMetrics("broker", ServerVersion.current()));
+        if (restore.to().isEmpty()) {
+            metrics.gauge(
+                    "argosy.standby.lag.seconds",
+                    "Age of the last log entry that this standby replica has replayed",
+                    () -> replica.info().getLagMillis() / 1000.0);
+        }
+        ReadinessChecks readiness = new ReadinessChecks();
+        readiness.check("restore", () -> Optional.of(replica.whyNotServing()));
+        readiness.open();
+        lifecycle.add("ops", MetricsAndHealthServer.start(config.listen().ops(), metrics, readiness));
+    }
+
+    public RestoringReplica replica() {
+        return replica;
+    }
+
+    /** Closes the ports and releases the data directory. */
+    @Override
+    public void close() {
+        lifecycle.close();
+    }
+}

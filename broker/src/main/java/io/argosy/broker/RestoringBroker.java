@@ -1,0 +1,124 @@
+package io.argosy.broker;
+
+import io.argosy.broker.restore.RestoreConfig;
+import io.argosy.broker.restore.RestoreFile;
+import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.raft.storage.CorruptStoreException;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.raft.storage.ImportedStores;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.server.process.ExitCode;
+import io.argosy.server.process.ServerStartException;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A broker that is configured with {@code restore.from}. It first restores its data directory, if that is empty or
+ * contains an unfinished restore, and then starts as an ordinary broker in the same process.
+ *
+ * @param <B> the ordinary broker
+ */
+public final class RestoringBroker<B extends AutoCloseable> implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(RestoringBroker.class);
+
+    private final ComponentLifecycle lifecycle = new ComponentLifecycle();
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private volatile Optional<B> broker = Optional.empty();
+
+    private RestoringBroker() {}
+
+    /**
+     * Starts the restore, or the ordinary broker if there is nothing to restore.
+     *
+     * @param failure called if the restore or the later start of the broker fails
+     * @throws ServerStartException if the first start fails
+     */
+    public static RestoringBroker<Broker> start(BrokerConfig config, RestoreConfig restore, FatalErrorHandler failure) {
+        return start(
+                config,
+                restore,
+                new FileSystemDisk(),
+                InstantSource.system(),
+                failure,
+                () -> Broker.start(config, failure));
+    }
+
+    static <B extends AutoCloseable> RestoringBroker<B> start(
+            BrokerConfig config,
+            RestoreConfig restore,
+            Disk disk,
+            InstantSource clock,
+            FatalErrorHandler failure,
+            Supplier<B> ordinary) {
+        RestoringBroker<B> started = new RestoringBroker<>();
+        if (!needsRestore(config, disk)) {
+            started.run(ordinary);
+            return started;
+        }
+        ReplicaRestore restoring = started.lifecycle.add("restore", ReplicaRestore.start(config, restore, disk, clock));
+        Thread thread = new Thread(() -> started.runAfter(restoring, ordinary, failure), "restore-end");
+        // The JVM would exit between the restore and the broker if only daemon threads were left.
+        thread.setDaemon(false);
+        thread.start();
+        return started;
+    }
+
+    private static boolean needsRestore(BrokerConfig config, Disk disk) {
+        RestoreFile file = BrokerDataDirectory.restoreFile(config, disk);
+        try {
+            if (file.isUnfinished() || !ImportedStores.belongsToGroup(disk, config.dataFolder())) {
+                return true;
+            }
+        } catch (CorruptStoreException e) {
+            throw BrokerDataDirectory.rejected(config, e);
+        } catch (IOException e) {
+            throw ServerStartException.badFile("the data directory", e);
+        }
+        if (file.finishedRestore().isEmpty()) {
+            log.warn(
+                    "restore.from is ignored, because the data directory belongs to a broker group. A restore needs"
+                            + " empty data directories data={}",
+                    config.dataFolder().toAbsolutePath());
+        }
+        return false;
+    }
+
+    private void runAfter(ReplicaRestore restoring, Supplier<B> ordinary, FatalErrorHandler failure) {
+        try {
+            CompletableFuture.anyOf(restoring.replica().done(), closed).join();
+            synchronized (this) {
+                if (!closed.isDone()) {
+                    restoring.close();
+                    run(ordinary);
+                }
+            }
+        } catch (RuntimeException | Error e) {
+            log.error("the restored broker cannot start", e);
+            ExitCode code = e instanceof ServerStartException start ? start.exitCode() : ExitCode.START_FAILED;
+            failure.failed(code.value(), e);
+        }
+    }
+
+    private void run(Supplier<B> ordinary) {
+        broker = Optional.of(lifecycle.add("broker", ordinary.get()));
+    }
+
+    /** Returns the ordinary broker; empty while the restore runs. */
+    public Optional<B> broker() {
+        return broker;
+    }
+
+    /** Stops the restore or the broker. Waits for a start that is in progress. */
+    @Override
+    public synchronized void close() {
+        closed.complete(null);
+        lifecycle.close();
+    }
+}

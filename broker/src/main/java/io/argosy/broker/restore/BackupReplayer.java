@@ -1,0 +1,508 @@
+package io.argosy.broker.restore;
+
+import io.argosy.archive.ArchiveException;
+import io.argosy.archive.DamagedObjectException;
+import io.argosy.archive.EntryReader;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.LogPosition;
+import io.argosy.archive.RestorePlan;
+import io.argosy.archive.Timeline;
+import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.RestoreState;
+import io.argosy.raft.Membership;
+import java.io.Closeable;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies a backup into the store of one replica, one chunk per step. A replica whose data is a prefix of the wanted
+ * history continues from there, also after a restart. Otherwise it starts again from a checkpoint: at first, after a gap,
+ * and when {@code restore.to} or a new timeline ends before its last entry. Thread-safe.
+ */
+final class BackupReplayer implements Closeable {
+
+    private static final Logger log = LoggerFactory.getLogger(BackupReplayer.class);
+
+    /** The directory into which a checkpoint is downloaded. */
+    private static final String DOWNLOAD = "restore-checkpoint";
+
+    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration RETRY = Duration.ofSeconds(2);
+    private static final long REPORT_NANOS = Duration.ofSeconds(10).toNanos();
+    private static final long FLUSH_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /**
+     * How far the replay has come.
+     *
+     * @param position the last entry, if the log and the state are both at that entry
+     * @param loadedMillis the time of the last entry that was copied; 0 before the first
+     * @param problem why the replay does not continue; empty if it does
+     */
+    record Progress(
+            RestoreState state, int percent, Optional<LogPosition> position, long loadedMillis, String problem) {}
+
+    /** A replay that is under way, and the indexes against which its progress is measured. */
+    private record Pass(EntryReader reader, long fromIndex, long endIndex) {}
+
+    private final RestoreConfig config;
+    private final ArchiveOpener archive;
+    private final RestoreFile file;
+    private final ReplayedStore.Location location;
+    private final Executor readAhead;
+    private final LongSupplier nanoClock;
+
+    /**
+     * Guards the fields below. A promotion replays the last entries on its own thread, so that it can report a failure.
+     * The lock is fair, because the replay thread takes it again right after each step.
+     */
+    private final ReentrantLock lock = new ReentrantLock(true);
+
+    private Optional<ReplayedStore> store = Optional.empty();
+    private Optional<Pass> pass = Optional.empty();
+    private boolean passEndsAtPromotion;
+    private long loadedMillis;
+    private long reportedNanos;
+    private long flushedNanos;
+
+    private volatile Progress progress = new Progress(RestoreState.RESTORE_STATE_REPLAYING, 0, Optional.empty(), 0, "");
+    private volatile boolean stopping;
+
+    BackupReplayer(
+            RestoreConfig config,
+            ArchiveOpener archive,
+            RestoreFile file,
+            ReplayedStore.Location location,
+            Executor readAhead,
+            LongSupplier nanoClock) {
+        this.config = config;
+        this.archive = archive;
+        this.file = file;
+        this.location = location;
+        this.readAhead = readAhead;
+        this.nanoClock = nanoClock;
+        this.reportedNanos = nanoClock.getAsLong();
+        this.flushedNanos = reportedNanos;
+    }
+
+    /** Does not block. */
+    Progress progress() {
+        return progress;
+    }
+
+    /** Replays one chunk, and returns the time until the next step is due. A failure is reported and retried. */
+    Duration step() {
+        lock.lock();
+        try {
+            if (file.record().hasPromotion()) {
+                return POLL;
+            }
+            if (pass.isEmpty()) {
+                begin(true);
+            }
+            if (advance()) {
+                return Duration.ZERO;
+            }
+            flushPeriodically();
+            return pass.isPresent() ? POLL : RETRY;
+        } catch (IOException | RuntimeException e) {
+            failed(e);
+            return RETRY;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Replays everything that the backup contains now, up to {@code restore.to}.
+     *
+     * @return the progress afterwards, whose state is FAILED if the end was not reached
+     */
+    Progress catchUp() {
+        lock.lock();
+        try {
+            if (progress.state != RestoreState.RESTORE_STATE_READY) {
+                long endIndex = begin(false).endIndex;
+                while (advance() && openStore().lastIndex() < endIndex) {
+                    requireRunning();
+                }
+            }
+            openStore().sync();
+        } catch (IOException | RuntimeException e) {
+            failed(e);
+        } finally {
+            lock.unlock();
+        }
+        return progress;
+    }
+
+    /**
+     * Takes one step toward the end that a decided promotion names. If the backup cannot supply the missing entries, the
+     * replica gets them from the leader instead.
+     *
+     * @return whether the data directory is ready for an ordinary start
+     */
+    boolean stepTo(Promotion promotion) throws IOException {
+        lock.lock();
+        try {
+            try {
+                if (advanceTo(promotion)) {
+                    return false;
+                }
+            } catch (IOException | RuntimeException e) {
+                log.warn("the leader will send the entries that this replica could not replay reason={}", reason(e));
+            }
+            finish(promotion);
+            return true;
+        } catch (IOException | RuntimeException e) {
+            failed(e);
+            closeStore();
+            throw e;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean advanceTo(Promotion promotion) throws IOException {
+        long endIndex = promotion.getEndIndex();
+        if (!passEndsAtPromotion) {
+            passEndsAtPromotion = true;
+            pass = Optional.empty();
+            if (!hasDataUpTo(endIndex)
+                    || (isOn(promotion.getTimeline()) && openStore().lastIndex() == endIndex)) {
+                return false;
+            }
+            Timeline timeline = timeline(UUID.fromString(promotion.getTimeline()));
+            if (continues(timeline)) {
+                read(timeline, endIndex, endIndex);
+            }
+        }
+        return pass.isPresent() && advance();
+    }
+
+    private void finish(Promotion promotion) throws IOException {
+        boolean usable = isOn(promotion.getTimeline())
+                && hasDataUpTo(promotion.getEndIndex())
+                && openStore().isConsistent();
+        if (!usable) {
+            log.warn("this replica's data is not part of the promoted history: the leader will replace it");
+            replaceStore(new LogPosition(0, 0, 0, 0), Optional.empty());
+        }
+        openStore().promote(promotion);
+        closeStore();
+        location.deleteDirectory(DOWNLOAD);
+        file.update(record -> record.setFinished(true).setPromotion(RestoreFile.withoutCommands(promotion)));
+    }
+
+    /** Chooses the timeline and the end, installs a checkpoint if necessary, and starts reading. */
+    private Pass begin(boolean mayInstall) throws IOException {
+        pass = Optional.empty();
+        if (config.to().isEmpty()) {
+            // Open the store before the backup, so that a standby can be promoted while the backup is unreachable.
+            boolean unused = hasDataUpTo(Long.MAX_VALUE);
+        }
+        Timeline timeline = chooseTimeline();
+        RestorePlan plan =
+                config.to().isPresent() ? timeline.planAt(config.to().get().toEpochMilli()) : timeline.planNewest();
+        long limit = config.to().isPresent() ? plan.end().index() : Long.MAX_VALUE;
+        if (!hasDataUpTo(limit)
+                || !continues(timeline)
+                || !holds(timeline.head(), openStore().lastIndex(), plan.end().index())) {
+            if (!mayInstall) {
+                throw new IOException("the backup no longer continues from entry "
+                        + store.map(ReplayedStore::lastIndex).orElse(0L) + ", so the replay starts again");
+            }
+            install(timeline, plan);
+        }
+        return read(timeline, limit, plan.end().index());
+    }
+
+    private Pass read(Timeline timeline, long limit, long endIndex) throws IOException {
+        ReplayedStore open = openStore();
+        file.update(record -> record.setTimeline(timeline.id().toString()));
+        Pass begun = new Pass(timeline.read(open.lastIndex() + 1, limit, readAhead), open.firstIndex() - 1, endIndex);
+        pass = Optional.of(begun);
+        return begun;
+    }
+
+    /**
+     * Returns the configured timeline, or else the one that was current at the restored time. A timeline that began
+     * later has no entries between its fork and its beginning, but an earlier one may have.
+     */
+    private Timeline chooseTimeline() throws IOException {
+        if (config.timeline().isPresent()) {
+            return timeline(config.timeline().get());
+        }
+        Timeline current = archive.open()
+                .currentTimeline()
+                .orElseThrow(() -> new ArchiveException(config.from() + " contains no backup of broker group "
+                        + location.raft().groupName() + ": check restore.from and group"));
+        long toMillis = config.to().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
+        if (current.head().createdMillis() <= toMillis) {
+            return current;
+        }
+        return archive.open().timelines().stream()
+                .filter(timeline -> timeline.head().createdMillis() <= toMillis)
+                .filter(timeline -> timeline.head().periods().stream()
+                        .anyMatch(period -> period.from().timeMillis() <= toMillis
+                                && toMillis <= period.to().timeMillis()))
+                .max(Comparator.comparingLong(timeline -> timeline.head().createdMillis()))
+                .orElse(current);
+    }
+
+    private Timeline timeline(UUID id) throws IOException {
+        return archive.open()
+                .timeline(id)
+                .orElseThrow(() -> new ArchiveException(config.from() + " contains no timeline " + id
+                        + " of broker group " + location.raft().groupName() + ": 'argosy backup verify' lists them"));
+    }
+
+    /** Returns whether there is a store whose state is not past the index. If so, cuts its log there and applies it. */
+    private boolean hasDataUpTo(long index) throws IOException {
+        if (file.record().getTimeline().isEmpty() || openStore().appliedIndex() > index) {
+            return false;
+        }
+        write(open -> open.applyLogUpTo(Math.min(index, open.lastIndex())));
+        return true;
+    }
+
+    private boolean isOn(String timeline) {
+        return file.record().getTimeline().equals(timeline);
+    }
+
+    /** Returns whether the store's entries belong to the timeline. */
+    private boolean continues(Timeline timeline) throws IOException {
+        ReplayedStore open = openStore();
+        if (isOn(timeline.id().toString())) {
+            return true;
+        }
+        long lastIndex = open.lastIndex();
+        return open.isConsistent()
+                && holds(timeline.head(), lastIndex, lastIndex)
+                && open.endsAt(timeline.positionAt(lastIndex));
+    }
+
+    /** Returns whether the timeline has all entries after one index and up to another, which may be the same. */
+    private static boolean holds(JournalHead head, long afterIndex, long toIndex) {
+        return head.start().index() <= afterIndex
+                && toIndex <= head.last().index()
+                && head.gaps().stream()
+                        .noneMatch(gap -> afterIndex < gap.resumeAfter().index()
+                                && gap.last().index() < toIndex);
+    }
+
+    /** Replaces the store by a checkpoint. An earlier checkpoint stands in for a damaged one. */
+    private void install(Timeline timeline, RestorePlan wanted) throws IOException {
+        RestorePlan plan = wanted;
+        while (true) {
+            try {
+                download(timeline, plan);
+                break;
+            } catch (DamagedObjectException e) {
+                plan = timeline.planFromEarlierCheckpoint(plan).orElseThrow(() -> e);
+                log.error("a checkpoint of the backup is damaged, so an earlier one is used reason={}", e.getMessage());
+            }
+        }
+        replaceStore(plan.previous(), Optional.of(DOWNLOAD));
+        log.info(
+                "replaying the backup timeline={} checkpointIndex={} fromIndex={} toIndex={}",
+                timeline.id(),
+                plan.checkpoint().index(),
+                plan.previous().index() + 1,
+                plan.end().index());
+    }
+
+    private void download(Timeline timeline, RestorePlan plan) throws IOException {
+        long sizeBytes = plan.checkpoint().sizeBytes();
+        Progress downloading =
+                new Progress(RestoreState.RESTORE_STATE_REPLAYING, 0, Optional.empty(), loadedMillis, "");
+        // A retry keeps showing the earlier failure, unless it has been running for a while.
+        progress = progress.state == RestoreState.RESTORE_STATE_FAILED ? progress : downloading;
+        reportedNanos = nanoClock.getAsLong();
+        timeline.downloadCheckpoint(plan.checkpoint(), location.resolve(DOWNLOAD), doneBytes -> {
+            requireRunning();
+            if (isReportDue()) {
+                progress = downloading;
+                log.info("downloading a checkpoint doneBytes={} totalBytes={}", doneBytes, sizeBytes);
+            }
+        });
+    }
+
+    private void replaceStore(LogPosition base, Optional<String> checkpoint) throws IOException {
+        closeStore();
+        file.update(record -> record.clearTimeline());
+        Membership membership = file.membership().orElseThrow();
+        store = Optional.of(ReplayedStore.create(location, membership, base, checkpoint));
+    }
+
+    /** Replays the next chunk, and returns whether there was one. */
+    private boolean advance() throws IOException {
+        Pass current = pass.orElseThrow();
+        EntryReader.Result result = current.reader.next();
+        if (result instanceof EntryReader.Entries chunk) {
+            write(open -> open.append(chunk.entries()));
+            loadedMillis = chunk.entries().get(chunk.entries().size() - 1).timeMillis();
+            reportReplayed(current);
+            return true;
+        }
+        write(ReplayedStore::sync);
+        if (result instanceof EntryReader.Finished) {
+            report(RestoreState.RESTORE_STATE_READY, 100, "");
+        } else if (result instanceof EntryReader.UpToDate) {
+            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, "");
+        } else if (result instanceof EntryReader.Sealed) {
+            pass = Optional.empty();
+            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, "");
+        } else if (result instanceof EntryReader.Unavailable gap) {
+            pass = Optional.empty();
+            report(
+                    openStore().isConsistent() && config.to().isEmpty()
+                            ? RestoreState.RESTORE_STATE_FOLLOWING
+                            : RestoreState.RESTORE_STATE_REPLAYING,
+                    progress.percent,
+                    "the backup has a gap at entry " + gap.index() + ": waiting for a checkpoint after it");
+        } else {
+            throw new AssertionError(result);
+        }
+        return false;
+    }
+
+    private void reportReplayed(Pass current) throws IOException {
+        long lastIndex = openStore().lastIndex();
+        if (lastIndex >= current.endIndex) {
+            report(
+                    config.to().isPresent() ? RestoreState.RESTORE_STATE_READY : RestoreState.RESTORE_STATE_FOLLOWING,
+                    100,
+                    "");
+            return;
+        }
+        int percent = (int) (100 * (lastIndex - current.fromIndex) / (current.endIndex - current.fromIndex));
+        report(RestoreState.RESTORE_STATE_REPLAYING, percent, "");
+        if (isReportDue()) {
+            log.info(
+                    "replaying percent={} index={} endIndex={} time={}",
+                    percent,
+                    lastIndex,
+                    current.endIndex,
+                    Instant.ofEpochMilli(loadedMillis));
+        }
+    }
+
+    private void report(RestoreState state, int percent, String problem) {
+        Optional<LogPosition> position = store.filter(ReplayedStore::isConsistent)
+                .map(open -> new LogPosition(
+                        open.lastIndex(),
+                        open.lastTerm(),
+                        open.state().machine().entryTimeMillis(),
+                        0));
+        position.ifPresent(last -> loadedMillis = last.timeMillis());
+        Progress before = progress;
+        progress = new Progress(state, percent, position, loadedMillis, problem);
+        if (!problem.isEmpty() && !problem.equals(before.problem)) {
+            log.error("the replay has stopped and will be retried: {}", problem);
+        } else if (state != before.state && percent == 100 && problem.isEmpty()) {
+            log.info(
+                    "replayed the backup: 'argosy backup promote' starts the broker group time={} index={} follows={}",
+                    Instant.ofEpochMilli(loadedMillis),
+                    position.map(LogPosition::index).orElse(0L),
+                    config.to().isEmpty());
+        }
+    }
+
+    private void failed(Exception failure) {
+        pass = Optional.empty();
+        if (stopping) {
+            return;
+        }
+        String reason = reason(failure);
+        if (failure instanceof RuntimeException && !reason.equals(progress.problem)) {
+            log.warn("the replay failed", failure);
+        }
+        report(RestoreState.RESTORE_STATE_FAILED, progress.percent, reason);
+    }
+
+    private static String reason(Exception failure) {
+        if (failure instanceof ArchiveException) {
+            return String.valueOf(failure.getMessage());
+        }
+        Throwable cause = failure.getCause();
+        return failure + (cause == null ? "" : ": " + cause.getMessage());
+    }
+
+    private boolean isReportDue() {
+        long now = nanoClock.getAsLong();
+        boolean due = now - reportedNanos >= REPORT_NANOS;
+        reportedNanos = due ? now : reportedNanos;
+        return due;
+    }
+
+    private void flushPeriodically() throws IOException {
+        if (nanoClock.getAsLong() - flushedNanos >= FLUSH_NANOS) {
+            flushedNanos = nanoClock.getAsLong();
+            write(ReplayedStore::flush);
+        }
+    }
+
+    private interface StoreChange {
+        void applyTo(ReplayedStore store) throws IOException;
+    }
+
+    /** Changes the store. After a failure, the next use opens the store again, which runs its recovery. */
+    private void write(StoreChange change) throws IOException {
+        try {
+            change.applyTo(openStore());
+        } catch (IOException | RuntimeException e) {
+            closeStore();
+            throw e;
+        }
+    }
+
+    private ReplayedStore openStore() throws IOException {
+        requireRunning();
+        if (store.isEmpty()) {
+            store = Optional.of(ReplayedStore.open(location));
+        }
+        return store.get();
+    }
+
+    private void closeStore() throws IOException {
+        Optional<ReplayedStore> open = store;
+        store = Optional.empty();
+        if (open.isPresent()) {
+            open.get().close();
+        }
+    }
+
+    private void requireRunning() {
+        if (stopping) {
+            throw new CancellationException("the replica is stopping");
+        }
+    }
+
+    /** Waits for the current step, and flushes and closes the store. */
+    @Override
+    public void close() throws IOException {
+        stopping = true;
+        lock.lock();
+        try {
+            if (store.isPresent()) {
+                store.get().flush();
+            }
+        } finally {
+            try {
+                closeStore();
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+}

@@ -1,0 +1,214 @@
+package io.argosy.broker.restore;
+
+import com.google.protobuf.ByteString;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.LogPosition;
+import io.argosy.archive.Seal;
+import io.argosy.archive.Timeline;
+import io.argosy.broker.restore.BackupReplayer.Progress;
+import io.argosy.broker.restore.RestorePeers.Peer;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.MarkRestored;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.RestoreState;
+import io.argosy.proto.v1.SyncStandbyResponse;
+import io.argosy.raft.Membership;
+import io.argosy.wire.route.DescribeClusterService;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/**
+ * Proposes the promotion of a restored broker group: checks that it is possible, seals the backup for a take-over, and
+ * chooses the last entry and the commands that follow it. {@link RestoreAgreement} spreads the proposal. Every step can
+ * be repeated.
+ *
+ * @param writesBackup whether {@code backup.url} is set, so that the promoted group can continue the backup
+ */
+record Promoter(
+        RestoreConfig config,
+        boolean writesBackup,
+        ArchiveOpener archive,
+        RestoreFile file,
+        RestorePeers peers,
+        RestoreAgreement agreement,
+        BackupReplayer replayer,
+        InstantSource clock,
+        RandomGenerator random) {
+
+    /**
+     * The distance from the highest term in the backup to the first term of the new group. The original group may have
+     * held elections that the backup does not show, and the receipt handles of those terms must be older.
+     */
+    private static final long TERM_DISTANCE = 1 << 16;
+
+    /**
+     * The bounds of the number of log indexes that tickets skip. It is random, so that two restores of one backup do not
+     * issue the same tickets. A ticket in a RocketMQ offset message ID has 42 bits for the index, which allows for about
+     * 900 successive restores.
+     */
+    private static final long TICKET_SHIFT_MIN = 1L << 30;
+
+    private static final long TICKET_SHIFT_MAX = 1L << 33;
+
+    /** Returns the promotion that this replica has accepted, which is an earlier one if the request is a retry. */
+    Promotion promote(boolean takeOver) throws PromotionRejectedException, IOException {
+        Membership membership =
+                file.membership().orElseThrow(() -> new PromotionRejectedException(agreement.waitingFor()));
+        List<Peer> responses = peers.ask(false);
+        agreement.update(responses);
+        if (!file.record().hasPromotion()) {
+            requireMajority(membership, responses);
+            requireReplayed(replayer.progress(), takeOver);
+            ByteString replaced = takeOver ? seal(membership.groupUuid()) : ByteString.EMPTY;
+            // The others pause before this replica reads the end of the backup, so none of them is past that end.
+            List<SyncStandbyResponse> paused = agreement.members(peers.ask(true));
+            Progress progress = replayer.catchUp();
+            requireReplayed(progress, takeOver);
+            agreement.accept(propose(takeOver, progress, paused)
+                    .setReplacedGroupUuid(replaced)
+                    .build());
+        }
+        Promotion accepted = file.record().getPromotion();
+        if (accepted.getTakeOver() != takeOver) {
+            throw new PromotionRejectedException("the broker group was already promoted with "
+                    + (accepted.getTakeOver() ? "--take-over" : "--copy"));
+        }
+        return accepted;
+    }
+
+    private void requireMajority(Membership membership, List<Peer> responses) throws PromotionRejectedException {
+        List<SyncStandbyResponse> members = agreement.members(responses);
+        if (members.size() + 1 < membership.majority()) {
+            throw new PromotionRejectedException("a promotion needs " + membership.majority() + " of "
+                    + membership.voters().size() + " replicas: "
+                    + responses.stream()
+                            .filter(peer ->
+                                    peer.restoring().filter(members::contains).isEmpty())
+                            .map(peer -> peer.name() + " "
+                                    + (peer.failure().isEmpty() ? "is not part of this restore" : peer.failure()))
+                            .collect(Collectors.joining("; ")));
+        }
+        long targetMillis = config.to().map(Instant::toEpochMilli).orElse(0L);
+        for (SyncStandbyResponse member : members) {
+            if (member.getInfo().getTargetMillis() != targetMillis) {
+                throw new PromotionRejectedException("replica " + member.getReplicaId()
+                        + " has another time in restore.to: use the same value and time zone on all replicas");
+            }
+        }
+    }
+
+    /**
+     * Rejects a promotion before the replay has reached its end. The exception is a copy of a standby that cannot read
+     * the backup, because an outage of the store must not prevent a fail-over.
+     */
+    private void requireReplayed(Progress progress, boolean takeOver) throws PromotionRejectedException {
+        boolean failed = progress.state() == RestoreState.RESTORE_STATE_FAILED;
+        boolean mayCopy = config.to().isEmpty() && progress.position().isPresent();
+        if (failed && (takeOver || !mayCopy)) {
+            throw new PromotionRejectedException("the replay has stopped: " + progress.problem()
+                    + (mayCopy ? ". --copy promotes what was replayed, without fencing the original group" : ""));
+        }
+        if (progress.state() == RestoreState.RESTORE_STATE_REPLAYING
+                || progress.position().isEmpty()) {
+            throw new PromotionRejectedException(
+                    "the replay is at " + progress.percent() + " %: wait until 'argosy backup status' shows its end");
+        }
+    }
+
+    /**
+     * Seals the current timeline, which stops the original group at its next write to the backup.
+     *
+     * @return the UUID of the original group
+     */
+    private ByteString seal(UUID groupUuid) throws PromotionRejectedException, IOException {
+        if (!writesBackup) {
+            throw new PromotionRejectedException(
+                    "a take-over continues the backup, but backup.url is not set: set it to " + config.from()
+                            + " and restart the replicas, which keep what they have replayed");
+        }
+        UUID current = currentTimeline().id();
+        JournalHead sealed = archive.open().seal(current, new Seal(Seal.Reason.TAKE_OVER, groupUuid, clock.millis()));
+        Seal seal = sealed.seal().orElseThrow();
+        if (seal.reason() == Seal.Reason.TAKE_OVER && !seal.successorGroupUuid().equals(groupUuid)) {
+            throw new PromotionRejectedException("another broker group (" + seal.successorGroupUuid()
+                    + ") took over this backup at " + Instant.ofEpochMilli(seal.timeMillis())
+                    + ". If that group no longer exists, promote with --copy and run 'argosy backup enable'");
+        }
+        return DescribeClusterService.bytes(sealed.owner().groupUuid());
+    }
+
+    /** Returns the timeline that the original group writes or last wrote. It may be newer than the restored one. */
+    private Timeline currentTimeline() throws IOException {
+        Optional<Timeline> restored =
+                archive.open().timeline(UUID.fromString(file.record().getTimeline()));
+        if (restored.isPresent() && restored.get().head().seal().isEmpty()) {
+            return restored.get();
+        }
+        return archive.open()
+                .currentTimeline()
+                .orElseThrow(() -> new IOException(config.from() + " contains no backup"));
+    }
+
+    private Promotion.Builder propose(boolean takeOver, Progress progress, List<SyncStandbyResponse> paused)
+            throws IOException {
+        String timeline = file.record().getTimeline();
+        LogPosition end = progress.position().orElseThrow();
+        if (progress.state() == RestoreState.RESTORE_STATE_FAILED) {
+            for (SyncStandbyResponse other : paused) {
+                if (other.getRecord().getTimeline().equals(timeline)
+                        && other.getInfo().getReplayedIndex() > end.index()) {
+                    end = new LogPosition(
+                            other.getInfo().getReplayedIndex(),
+                            other.getReplayedTerm(),
+                            other.getInfo().getReplayedMillis(),
+                            0);
+                }
+            }
+        }
+        long nowMillis = clock.millis();
+        List<Command> commands = new ArrayList<>();
+        commands.add(new MarkRestored(
+                nowMillis,
+                random.nextLong(TICKET_SHIFT_MIN, TICKET_SHIFT_MAX),
+                takeOver ? Optional.of(UUID.fromString(timeline)) : Optional.empty()));
+        long highestTerm = end.term();
+        String warning = progress.problem();
+        try {
+            for (Timeline each : archive.open().timelines()) {
+                highestTerm = Math.max(highestTerm, each.head().last().term());
+            }
+            currentTimeline().newestUsers().ifPresent(users -> commands.add(asCopy(users, nowMillis)));
+        } catch (IOException e) {
+            if (takeOver || config.to().isPresent()) {
+                throw e;
+            }
+            warning = warning.isEmpty() ? String.valueOf(e.getMessage()) : warning;
+        }
+        return Promotion.newBuilder()
+                .setId(random.nextLong())
+                .setTakeOver(takeOver)
+                .setTimeline(timeline)
+                .setEndIndex(end.index())
+                .setEndMillis(end.timeMillis())
+                .setTerm(highestTerm + TERM_DISTANCE)
+                .addAllCommands(commands.stream()
+                        .map(command -> ByteString.copyFrom(command.encode()))
+                        .toList())
+                .setWarning(warning);
+    }
+
+    /** Returns the command that installs the newest users and permissions, so that a revoked user stays revoked. */
+    private static Command asCopy(ByteBuffer archived, long nowMillis) {
+        ReplaceClusterSettings newest = ReplaceClusterSettings.decode(archived);
+        return new ReplaceClusterSettings(nowMillis, ReplaceClusterSettings.COPY, newest.version(), newest.content());
+    }
+}

@@ -1,0 +1,260 @@
+package io.argosy.broker.restore;
+
+import io.argosy.archive.ArchivedEntry;
+import io.argosy.archive.LogPosition;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.store.BrokerStateMachine;
+import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.broker.state.store.StateCorruptionPolicy;
+import io.argosy.proto.v1.Promotion;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftStatus.CorruptRange;
+import io.argosy.raft.core.HardState;
+import io.argosy.raft.core.LogEnd;
+import io.argosy.raft.core.RestoredRaftState.TermStart;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.DiskReplicaStore;
+import io.argosy.raft.storage.ImportedStores;
+import io.argosy.raft.storage.RaftLog;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/**
+ * The Raft log and the state of a replica while entries of a backup are copied into them. Not thread-safe. After an
+ * exception, the store must be closed and opened again.
+ *
+ * <p>The state can be ahead of the log: a checkpoint contains no message bodies, so the entries that hold them are
+ * loaded after it and are not applied again.
+ */
+final class ReplayedStore implements Closeable {
+
+    private static final String STATE = "state";
+
+    /** The log bytes after which the state is flushed, which bounds the work that a crash repeats. */
+    private static final long FLUSH_BYTES = 256L << 20;
+
+    private static final int APPLY_ENTRIES_MAX = 1024;
+    private static final int READ_BYTES = 4 << 20;
+
+    /**
+     * Where the store is.
+     *
+     * @param stateBytes the native memory of the state store
+     */
+    record Location(Disk disk, RaftConfig raft, long stateBytes) {
+
+        Path resolve(String name) {
+            return raft.dataFolder().resolve(name);
+        }
+
+        /** Deletes a directory that contains only files, if it exists. */
+        void deleteDirectory(String name) throws IOException {
+            for (String file : disk.list(resolve(name))) {
+                disk.delete(resolve(name).resolve(file));
+            }
+            disk.delete(resolve(name));
+        }
+    }
+
+    private final DiskReplicaStore store;
+    private final RaftLog log;
+    private final RocksStateStore stateStore;
+    private final ReplicatedState state;
+    private final BrokerStateMachine machine;
+    private boolean unsynced;
+
+    private ReplayedStore(DiskReplicaStore store, RocksStateStore stateStore) {
+        this.store = store;
+        this.log = store.log();
+        this.stateStore = stateStore;
+        this.state = ReplicatedState.of(stateStore);
+        this.machine = state.machine();
+    }
+
+    /** Opens the store that {@link #create} left, drops corrupt entries and applies the rest of the log. */
+    static ReplayedStore open(Location location) throws IOException {
+        RaftConfig raft = location.raft;
+        return open(
+                location, DiskReplicaStore.open(location.disk, raft.dataFolder(), raft.storage(), UUID::randomUUID));
+    }
+
+    /**
+     * Replaces the log and the state. The call is not atomic, and must be repeated after a crash.
+     *
+     * @param base the entry before the first one that the log needs
+     * @param checkpoint the name of the directory with the new state, which is moved; empty for an empty state
+     */
+    static ReplayedStore create(Location location, Membership membership, LogPosition base, Optional<String> checkpoint)
+            throws IOException {
+        DiskReplicaStore store = ImportedStores.create(
+                location.disk, location.raft, membership, base.index(), base.term(), UUID::randomUUID);
+        try {
+            location.deleteDirectory(STATE);
+            if (checkpoint.isPresent()) {
+                location.disk.rename(location.resolve(checkpoint.get()), location.resolve(STATE));
+            }
+            location.disk.syncDirectory(location.raft.dataFolder());
+        } catch (IOException | RuntimeException e) {
+            store.close();
+            throw e;
+        }
+        return open(location, store);
+    }
+
+    private static ReplayedStore open(Location location, DiskReplicaStore store) throws IOException {
+        RocksStateStore stateStore = null;
+        try {
+            stateStore = RocksStateStore.open(location.resolve(STATE), location.stateBytes, StateCorruptionPolicy.FAIL);
+            ReplayedStore opened = new ReplayedStore(store, stateStore);
+            OptionalLong corrupt = store.log().damage().stream()
+                    .mapToLong(CorruptRange::fromIndex)
+                    .min();
+            if (corrupt.isPresent()) {
+                store.log().truncateFrom(corrupt.getAsLong());
+            }
+            return opened;
+        } catch (IOException | RuntimeException e) {
+            if (stateStore != null) {
+                stateStore.close();
+            }
+            store.close();
+            throw e;
+        }
+    }
+
+    ReplicatedState state() {
+        return state;
+    }
+
+    long firstIndex() {
+        return log.firstIndex();
+    }
+
+    long lastIndex() {
+        return log.lastIndex();
+    }
+
+    long lastTerm() {
+        List<TermStart> terms = log.terms();
+        return terms.get(terms.size() - 1).term();
+    }
+
+    long appliedIndex() {
+        return stateStore.appliedIndex();
+    }
+
+    /** Returns whether the log has all entries that the state needs, and no others. */
+    boolean isConsistent() {
+        return appliedIndex() == lastIndex();
+    }
+
+    /** Returns whether the last entry of the log is the one at the given position of a backup. */
+    boolean endsAt(LogPosition position) throws IOException {
+        if (position.index() != lastIndex() || position.term() != lastTerm()) {
+            return false;
+        }
+        if (log.firstIndex() > lastIndex()) {
+            return true;
+        }
+        LogEntry last = log.read(lastIndex(), 1).get(0);
+        return last.type() != EntryType.COMMAND || position.matches(last.term(), last.payloadCrc());
+    }
+
+    /**
+     * Drops the entries after the given index, which the state must not contain, and applies the others. A restart
+     * leaves such entries, because the state is flushed less often than the log is written.
+     */
+    void applyLogUpTo(long index) throws IOException {
+        log.truncateFrom(index + 1);
+        while (appliedIndex() < lastIndex()) {
+            apply(log.read(appliedIndex() + 1, READ_BYTES));
+        }
+    }
+
+    /** Appends the entries that follow the log's last entry, and applies those that the state does not contain. */
+    void append(List<ArchivedEntry> archived) throws IOException {
+        List<LogEntry> entries = archived.stream().map(ReplayedStore::imported).toList();
+        log.append(entries);
+        unsynced = true;
+        apply(entries);
+        if (machine.unflushedBytes() >= FLUSH_BYTES) {
+            flush();
+        }
+        // Whole segments are deleted, and only if the flushed state covers them.
+        long trimIndex = Math.min(state.queues().trimIndex(), machine.durableAppliedIndex());
+        if (trimIndex >= log.firstIndex()
+                && trimIndex <= lastIndex()
+                && log.segmentStart(trimIndex) > log.firstIndex()) {
+            sync();
+            log.trim(trimIndex);
+        }
+    }
+
+    /** Converts an entry of the original group. Its membership changes do not apply to the new group. */
+    static LogEntry imported(ArchivedEntry entry) {
+        EntryType type = EntryType.ofCode(entry.type());
+        return type == EntryType.CONFIG
+                ? LogEntry.of(entry.index(), entry.term(), EntryType.NOOP, ByteBuffer.allocate(0))
+                : LogEntry.of(entry.index(), entry.term(), type, entry.payload(), entry.payloadCrc());
+    }
+
+    private void apply(List<LogEntry> entries) {
+        int first = (int)
+                Math.min(entries.size(), appliedIndex() + 1 - entries.get(0).index());
+        for (int from = first; from < entries.size(); from += APPLY_ENTRIES_MAX) {
+            machine.apply(entries.subList(from, Math.min(entries.size(), from + APPLY_ENTRIES_MAX)));
+        }
+    }
+
+    /** Makes the log durable. */
+    void sync() throws IOException {
+        if (unsynced) {
+            log.sync();
+            unsynced = false;
+        }
+    }
+
+    /** Makes the log and the state durable. */
+    void flush() throws IOException {
+        sync();
+        machine.flush();
+    }
+
+    /**
+     * Prepares the store for Raft. A complete log gets the promotion's entries, which the first leader commits. A
+     * shorter log is marked like one that has lost entries, so that only a replica with a complete log is elected.
+     */
+    void promote(Promotion promotion) throws IOException {
+        long index = promotion.getEndIndex();
+        boolean complete = lastIndex() == index && promotion.getCommandsCount() > 0;
+        LogEnd missing = complete ? LogEnd.NONE : new LogEnd(promotion.getTerm(), index + 1);
+        store.saveHardState(new HardState(promotion.getTerm(), Optional.empty(), missing));
+        if (complete) {
+            List<LogEntry> entries = new ArrayList<>();
+            for (var command : promotion.getCommandsList()) {
+                entries.add(
+                        LogEntry.of(++index, promotion.getTerm(), EntryType.COMMAND, command.asReadOnlyByteBuffer()));
+            }
+            log.append(entries);
+            unsynced = true;
+        }
+        flush();
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (store) {
+            stateStore.close();
+        }
+    }
+}

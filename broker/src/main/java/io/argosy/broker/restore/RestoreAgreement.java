@@ -1,0 +1,200 @@
+package io.argosy.broker.restore;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.restore.RestorePeers.Peer;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.RestoreRecord;
+import io.argosy.proto.v1.SyncStandbyResponse;
+import io.argosy.raft.Membership;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.ReplicaId;
+import io.argosy.wire.route.DescribeClusterService;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the replicas of a restore agree on the membership of the new broker group, and later on one promotion. Each
+ * replica polls the others and applies the rules in the package documentation to their responses. Thread-safe.
+ *
+ * <p>The membership assigns the store UUIDs. An empty disk can therefore take the place of a lost one without a
+ * membership change, as long as every other replica confirms that there is no promotion: the lost disk cannot have voted
+ * then.
+ */
+final class RestoreAgreement {
+
+    private static final Logger log = LoggerFactory.getLogger(RestoreAgreement.class);
+
+    private final RaftConfig config;
+    private final RestoreFile file;
+    private final Supplier<UUID> uuids;
+    private volatile String waitingFor = "the other replicas have not responded yet";
+    private volatile boolean groupExists;
+
+    RestoreAgreement(RaftConfig config, RestoreFile file, Supplier<UUID> uuids) {
+        this.config = config;
+        this.file = file;
+        this.uuids = uuids;
+    }
+
+    /** Returns why this replica has no membership yet. */
+    String waitingFor() {
+        return waitingFor;
+    }
+
+    /** Returns whether this replica is empty and its broker group exists already, so that there is nothing to restore. */
+    boolean groupExists() {
+        return groupExists;
+    }
+
+    /** Applies the responses of all other replicas. */
+    synchronized void update(List<Peer> peers) throws IOException {
+        if (file.membership().isEmpty()) {
+            join(peers);
+        } else if (!file.record().getDecided()) {
+            agreeOnPromotion(peers);
+        }
+    }
+
+    private void join(List<Peer> peers) throws IOException {
+        Optional<Peer> member = peers.stream().filter(this::hasRunningGroup).findFirst();
+        if (member.isPresent()) {
+            log.warn(
+                    "restore.from is ignored, because the broker group exists at {}. To restore the group, stop all its"
+                            + " replicas first",
+                    member.get().name());
+            groupExists = true;
+            return;
+        }
+        String missing = peers.stream()
+                .flatMap(peer -> whyNotRestoring(peer).map(reason -> peer.name() + " " + reason).stream())
+                .collect(Collectors.joining("; "));
+        Optional<Membership> existing = peers.stream()
+                .flatMap(peer -> peer.restoring().stream())
+                .flatMap(response -> RestoreFile.membershipOf(response.getRecord()).stream())
+                .findFirst();
+        ReplicaId first = Collections.min(config.peers().keySet());
+        if (!missing.isEmpty()) {
+            waitFor("a restore begins when all replicas run with restore.from: " + missing);
+        } else if (existing.isPresent() && existing.get().voter(config.self()).isEmpty()) {
+            waitFor("the restore began without this replica: it can be added after the promotion");
+        } else if (existing.isPresent() || first.equals(config.self())) {
+            Membership membership = existing.orElseGet(this::newMembership);
+            file.update(record -> record.setMembership(ByteString.copyFrom(membership.encode())));
+            log.info("restoring broker group name={} groupUuid={}", config.groupName(), membership.groupUuid());
+        } else {
+            waitFor("replica " + first + " has not created the broker group yet");
+        }
+    }
+
+    private void waitFor(String reason) {
+        if (!reason.equals(waitingFor)) {
+            waitingFor = reason;
+            log.info("the restore waits: {}", reason);
+        }
+    }
+
+    private boolean hasRunningGroup(Peer peer) {
+        return peer.running()
+                        .filter(broker -> broker.getGroupName().equals(config.groupName()))
+                        .filter(broker -> !broker.getGroupUuid().isEmpty())
+                        .isPresent()
+                || peer.restoring()
+                        .filter(response -> response.getGroupName().equals(config.groupName()))
+                        .filter(response -> response.getRecord().hasPromotion())
+                        .isPresent();
+    }
+
+    private Optional<String> whyNotRestoring(Peer peer) {
+        if (peer.restoring().isEmpty()) {
+            return Optional.of(peer.running().isPresent() ? "runs without restore.from" : peer.failure());
+        }
+        SyncStandbyResponse response = peer.restoring().get();
+        return response.getGroupName().equals(config.groupName()) && response.getReplicaId() == peer.id()
+                ? Optional.empty()
+                : Optional.of("is replica " + response.getReplicaId() + " of broker group " + response.getGroupName());
+    }
+
+    private Membership newMembership() {
+        List<RaftMember> voters = config.peers().keySet().stream()
+                .map(id -> new RaftMember(id, uuids.get()))
+                .toList();
+        return new Membership(uuids.get(), voters).withFlush(config.storage().flush());
+    }
+
+    /** Returns the responses of the replicas that take part in the same restore as this one. */
+    List<SyncStandbyResponse> members(List<Peer> peers) {
+        return peers.stream()
+                .filter(peer -> whyNotRestoring(peer).isEmpty())
+                .flatMap(peer -> peer.restoring().stream())
+                .filter(response -> response.getRecord()
+                        .getMembership()
+                        .equals(file.record().getMembership()))
+                .toList();
+    }
+
+    /**
+     * Accepts the promotion unless this replica has accepted another one.
+     *
+     * @return the promotion that this replica has accepted
+     */
+    synchronized Promotion accept(Promotion promotion) throws IOException {
+        if (!file.record().hasPromotion()) {
+            file.update(record -> record.setPromotion(promotion));
+        }
+        return file.record().getPromotion();
+    }
+
+    private void agreeOnPromotion(List<Peer> peers) throws IOException {
+        Membership membership = file.membership().orElseThrow();
+        List<RestoreRecord> promoting = members(peers).stream()
+                .map(SyncStandbyResponse::getRecord)
+                .filter(RestoreRecord::hasPromotion)
+                .toList();
+        Optional<Promotion> decided = promoting.stream()
+                .filter(RestoreRecord::getDecided)
+                .map(RestoreRecord::getPromotion)
+                .findFirst()
+                .or(() -> peers.stream()
+                        .flatMap(peer -> peer.running().stream())
+                        .filter(broker ->
+                                broker.getGroupUuid().equals(DescribeClusterService.bytes(membership.groupUuid())))
+                        .map(DescribeReplicaResponse::getRestore)
+                        .filter(restore -> restore.hasPromotion())
+                        .map(restore -> restore.getPromotion())
+                        .findFirst());
+        if (decided.isPresent()) {
+            decide(decided.get());
+        } else if (file.record().hasPromotion() || !promoting.isEmpty()) {
+            Promotion own = accept(
+                    promoting.isEmpty()
+                            ? file.record().getPromotion()
+                            : promoting.get(0).getPromotion());
+            long others = promoting.stream()
+                    .filter(record -> record.getPromotion().getId() == own.getId())
+                    .count();
+            if (others + 1 >= membership.majority()) {
+                decide(own);
+            }
+        }
+    }
+
+    private void decide(Promotion promotion) throws IOException {
+        // A running broker reports the promotion without its commands, so the accepted copy is the better one.
+        boolean accepted =
+                file.record().hasPromotion() && file.record().getPromotion().getId() == promotion.getId();
+        file.update(record -> (accepted ? record : record.setPromotion(promotion)).setDecided(true));
+        log.info(
+                "the broker group is promoted endIndex={} takeOver={}",
+                promotion.getEndIndex(),
+                promotion.getTakeOver());
+    }
+}

@@ -1,0 +1,33 @@
+package io.argosy.cli.backup;
+
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.query.ListResult;
+import io.argosy.cli.backup.RestoringGroup.Replica;
+import io.argosy.cli.output.OutputOptions;
+import io.argosy.cli.output.TerminalTable;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Prints the replicas of restored broker groups for {@code argosy backup status --admin}. */
+final class RestoreStatus {
+
+    private RestoreStatus() {}
+
+    /** Prints one row per replica, and each problem once. A problem makes the command exit with code 5. */
+    static void show(OutputOptions output, BrokerGroupFanOut each, List<RestoringGroup> groups) {
+        List<Replica> replicas =
+                groups.stream().flatMap(group -> group.replicas().stream()).toList();
+        String problems = replicas.stream()
+                .filter(replica -> !replica.problem().isEmpty())
+                .map(replica -> "%s: %s%n".formatted(replica.group(), replica.problem()))
+                .distinct()
+                .collect(Collectors.joining());
+        output.output()
+                .list(
+                        new ListResult<>("Restore", replicas, RestoringGroup.FIELDS),
+                        () -> TerminalTable.of(RestoringGroup.FIELDS, replicas) + problems);
+        if (!problems.isEmpty()) {
+            each.markPartial();
+        }
+    }
+}

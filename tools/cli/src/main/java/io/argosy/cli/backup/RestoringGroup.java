@@ -1,0 +1,153 @@
+package io.argosy.cli.backup;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.format.ControlCharEscaper;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.RestoreInfo;
+import io.argosy.proto.v1.RestoreState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * A broker group that is being restored from a backup, or was. Until its promotion it is unknown to name servers, so
+ * commands find it through the admin address of one of its replicas.
+ */
+record RestoringGroup(String name, List<Replica> replicas) {
+
+    /** @param response empty if the replica is unreachable */
+    record Replica(String group, String address, Optional<DescribeReplicaResponse> response, String failure) {
+
+        Optional<RestoreInfo> restore() {
+            return response.filter(DescribeReplicaResponse::hasRestore).map(DescribeReplicaResponse::getRestore);
+        }
+
+        boolean is(RestoreState state) {
+            return restore().filter(restore -> restore.getState() == state).isPresent();
+        }
+
+        String state() {
+            return restore()
+                    .map(restore -> restore.getState().name().substring("RESTORE_STATE_".length()))
+                    .map(name -> name.toLowerCase(Locale.ROOT))
+                    .orElse(response.isPresent() ? "not-restoring" : "unreachable");
+        }
+
+        String problem() {
+            return ControlCharEscaper.shown(
+                    restore().map(RestoreInfo::getProblem).orElse(failure));
+        }
+
+        private Optional<RestoreInfo> replay() {
+            return restore().filter(restore -> !is(RestoreState.RESTORE_STATE_PROMOTED));
+        }
+
+        private Optional<Instant> replayedTo() {
+            return restore()
+                    .map(restore -> restore.hasPromotion()
+                            ? restore.getPromotion().getEndMillis()
+                            : restore.getReplayedMillis())
+                    .filter(millis -> millis > 0)
+                    .map(Instant::ofEpochMilli);
+        }
+
+        private Optional<Duration> lag() {
+            return replay().filter(restore -> restore.getTargetMillis() == 0)
+                    .map(restore -> Duration.ofMillis(restore.getLagMillis()));
+        }
+    }
+
+    /** The timeout for asking a replica during a promotion, which must not wait for one that is switched off. */
+    static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(5);
+
+    static final OutputFields<Replica> FIELDS = new OutputFields<Replica>()
+            .both("BROKER GROUP", "brokerGroup", Replica::group)
+            .both("REPLICA", "replica", replica -> replica.response.map(DescribeReplicaResponse::getReplicaId))
+            .both("ADMIN", "admin", Replica::address)
+            .both("STATE", "state", Replica::state)
+            .column("PROGRESS", replica -> replica.replay().map(restore -> restore.getPercent() + " %"))
+            .json("percent", replica -> replica.replay().map(RestoreInfo::getPercent))
+            .both("REPLAYED TO", "replayedTo", replica -> replica.replayedTo().map(Instant::toString))
+            .column("LAG", replica -> replica.lag().map(Durations::about))
+            .json("lagMillis", replica -> replica.lag().map(Duration::toMillis))
+            .jsonIfSet("problem", Replica::problem);
+
+    /**
+     * Finds the broker groups of the given replicas, and asks all their replicas.
+     *
+     * @throws CommandFailure if an address belongs to no restore, or is unreachable and its broker group is unknown
+     */
+    static List<RestoringGroup> find(AdminClient admin, List<String> addresses) {
+        List<RestoringGroup> groups = new ArrayList<>();
+        List<Replica> given = ask(admin, "", addresses);
+        for (Replica replica : given) {
+            String name =
+                    replica.response.map(DescribeReplicaResponse::getGroupName).orElse("");
+            if (replica.restore().isPresent() && groups.stream().noneMatch(group -> group.name.equals(name))) {
+                groups.add(new RestoringGroup(name, ask(admin, name, withGivenAddress(replica))));
+            }
+        }
+        for (Replica replica : given) {
+            boolean known = replica.restore().isPresent()
+                    || groups.stream()
+                            .flatMap(group -> group.replicas.stream())
+                            .anyMatch(member -> member.address.equals(replica.address));
+            if (!known) {
+                // Asking again throws the replica's own error, with its exit code.
+                admin.describeAt(replica.address);
+                throw CommandFailure.rejected("the broker at " + replica.address + " is not being restored: a restore"
+                        + " needs restore.from and empty data directories on all replicas of the broker group");
+            }
+        }
+        groups.sort(Comparator.comparing(RestoringGroup::name));
+        return groups;
+    }
+
+    /**
+     * Returns the admin addresses of a replica's broker group. The replica keeps the address that the operator gave,
+     * which may be the only one that is reachable from here.
+     */
+    private static List<String> withGivenAddress(Replica replica) {
+        RestoreInfo restore = replica.restore().orElseThrow();
+        int self = replica.response.orElseThrow().getReplicaId();
+        return restore.getAdminAddressesMap().keySet().stream()
+                .sorted()
+                .map(id -> id == self ? replica.address : restore.getAdminAddressesOrThrow(id))
+                .toList();
+    }
+
+    /** Asks the replicas again. */
+    RestoringGroup refreshed(AdminClient admin) {
+        return new RestoringGroup(
+                name, ask(admin, name, replicas.stream().map(Replica::address).toList()));
+    }
+
+    private static List<Replica> ask(AdminClient admin, String group, List<String> addresses) {
+        return ParallelRequests.ask(addresses, address -> {
+                    try {
+                        return new Replica(group, address, Optional.of(admin.describeAt(address)), "");
+                    } catch (CommandFailure e) {
+                        return new Replica(group, address, Optional.empty(), e.getMessage());
+                    }
+                })
+                .stream()
+                .map(Supplier::get)
+                .toList();
+    }
+
+    /** Returns the first replica that is in one of the states, which are tried in order. */
+    Optional<Replica> firstIn(RestoreState... states) {
+        return List.of(states).stream()
+                .flatMap(state -> replicas.stream().filter(replica -> replica.is(state)))
+                .findFirst();
+    }
+}
