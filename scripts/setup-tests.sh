@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Downloads the optional tools of the tests into target/tools. Nothing is installed outside that directory.
 # The tests themselves download none of these tools: a test whose tool is missing is skipped.
-# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [helm] [chromium] [control-plane]
+# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [helm] [actionlint] [chromium] [control-plane]
 # The default is all tools except control-plane: the Kubernetes servers, which only the long run needs.
 # Exits with code 1 if a tool is missing afterwards.
 set -euo pipefail
@@ -71,6 +71,10 @@ setup_helm() {
   from_conda_forge helm helm kubernetes-helm
 }
 
+setup_actionlint() {
+  from_conda_forge actionlint "actionlint shellcheck" actionlint shellcheck
+}
+
 setup_control_plane() {
   from_conda_forge control-plane "etcd kube-apiserver kube-controller-manager kube-scheduler" etcd kubernetes-server
 }
@@ -82,11 +86,11 @@ setup_chromium() {
   }
 }
 
-[ $# -gt 0 ] || set -- node-client python-client promtool haproxy helm chromium
+[ $# -gt 0 ] || set -- node-client python-client promtool haproxy helm actionlint chromium
 status=0
 for tool in "$@"; do
   declare -F "setup_${tool//-/_}" >/dev/null || {
-    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, helm, chromium or control-plane." >&2
+    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, helm, actionlint, chromium or control-plane." >&2
     exit 2
   }
   # In the background, because a function that is called as a condition ignores errexit.
