@@ -577,3 +577,67 @@ tests:
         exp_alerts:
           - exp_labels: {job: argosy, group: billing, severity: warning}
             exp_annotations: {summary: "A consumer of group billing receives nothing from a topic because its filter was rejected"}
+  - name: ArgosyBackupLags
+    interval: 1m
+    input_series:
+      - series: 'argosy_backup_lag_seconds{job="argosy",instance="a:1"}'
+        values: 299 360x10
+      - series: 'argosy_backup_lag_seconds{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyBackupLags
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyBackupLags
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: warning}
+            exp_annotations: {summary: "The backup is 6m 0s behind"}
+  - name: ArgosyBackupGap
+    interval: 1m
+    input_series:
+      - series: 'argosy_backup_recent_gaps{job="argosy",instance="a:1"}'
+        values: 0 1x10
+      - series: 'argosy_backup_recent_gaps{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyBackupGap
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyBackupGap
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: critical}
+            exp_annotations: {summary: "The backup has a gap; some times cannot be restored"}
+  - name: ArgosyBackupBroken
+    interval: 1m
+    input_series:
+      - series: 'argosy_backup_broken{job="argosy",instance="a:1"}'
+        values: 0 1x10
+      - series: 'argosy_backup_broken{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyBackupBroken
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyBackupBroken
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: critical}
+            exp_annotations: {summary: "The backup has diverged, is damaged, or has no recent checkpoint"}
+  - name: ArgosyBrokerGroupFenced
+    interval: 1m
+    input_series:
+      - series: 'argosy_backup_state{job="argosy",instance="a:1"}'
+        values: 4 7x10
+      - series: 'argosy_backup_state{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyBrokerGroupFenced
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyBrokerGroupFenced
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, severity: critical}
+            exp_annotations: {summary: "A broker group rejects all clients because of a hand-over or take-over"}

@@ -232,3 +232,29 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has no memory left{{ with $labels.use }} for {{ . }}{{ end }}; consumers receive fewer messages"
+  - name: argosy-backup
+    rules:
+      - alert: ArgosyBackupLags
+        expr: max without (instance) (argosy_backup_lag_seconds) > 300
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backup is {{ $value | humanizeDuration }} behind"
+      - alert: ArgosyBackupGap
+        expr: max without (instance) (argosy_backup_recent_gaps) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The backup has a gap; some times cannot be restored"
+      - alert: ArgosyBackupBroken
+        expr: max without (instance) (argosy_backup_broken) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The backup has diverged, is damaged, or has no recent checkpoint"
+      - alert: ArgosyBrokerGroupFenced
+        expr: max without (instance) (argosy_backup_state) >= 5
+        labels:
+          severity: critical
+        annotations:
+          summary: "A broker group rejects all clients because of a hand-over or take-over"

@@ -5,6 +5,7 @@ import io.argosy.broker.hosts.MembershipAgent;
 import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.timer.TransactionCheckProgress;
+import io.argosy.broker.metrics.BackupMetrics;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.metrics.ConsumerGroupMetrics;
 import io.argosy.broker.protocol.admin.AdminListener;
@@ -174,6 +175,7 @@ public final class Broker implements AutoCloseable {
                 layer.clients()::groupsWithInvalidFilter,
                 (group, topicId) -> layer.consuming().backoff(group, topicId).isPresent(),
                 replica.ground.clock)));
+        BackupMetrics.register(metrics, layer.archiver(), state.backup());
         metrics.waiting(state.pending(), () -> layer.leadership().view().self(), replica.ground.clock);
         metrics.gauge(
                 "argosy.topics.full",

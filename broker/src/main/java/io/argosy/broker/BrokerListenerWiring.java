@@ -9,7 +9,6 @@ import io.argosy.broker.leader.timer.TransactionCheckScheduler;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.protocol.admin.AdminDependencies;
 import io.argosy.broker.protocol.admin.AdminListener;
-import io.argosy.broker.protocol.admin.BackupInfoConverter;
 import io.argosy.broker.protocol.registration.BrokerGroupConnections;
 import io.argosy.broker.protocol.registration.ClusterRoutes;
 import io.argosy.broker.protocol.registration.ClusterSettingsSync;
@@ -325,8 +324,7 @@ final class BrokerListenerWiring {
                 .addAllPassedProducers(plane.passedProducers()
                         .since(replica.state.topics().lifecycle().propagatedMillis()))
                 .addAllGauges(replica.metrics.alertGauges())
-                .setBackup(BackupInfoConverter.toProto(
-                        replica.state.backup().current(), config.backup(), ground.clock.millis()))
+                .setBackup(leading.archiver().status())
                 .setLogMaxBytes(replica.folder.logLimit.maxBytes())
                 .setDiskFreeBytes(config.dataFolder().toFile().getUsableSpace())
                 .setDiskBytes(config.dataFolder().toFile().getTotalSpace());

@@ -140,6 +140,15 @@ final class ReplicaWiring {
      */
     LeaderWiring leading(ComponentLifecycle lifecycle) {
         BrokerConfig config = ground.config;
+        BackupWiring backup = lifecycle.add(
+                "backup store",
+                new BackupWiring(
+                        config.group(),
+                        ground.self,
+                        config.backup(),
+                        config.dataFolder(),
+                        state.machine(),
+                        folder.store::recoveryEpoch));
         return new LeaderWiring(
                 new LeaderWiring.Dependencies(
                         config.group(),
@@ -158,6 +167,7 @@ final class ReplicaWiring {
                         workingMemory,
                         otherGroups,
                         levelHold(config),
+                        backup.environment,
                         ground.clock,
                         () -> ground.clock.isCompared() || isAlone(node.status()),
                         ground.nanoClock),

@@ -8,6 +8,7 @@ import com.google.protobuf.MessageLite;
 import io.argosy.broker.leader.LeaderWiring;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
 import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
+import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Status;
@@ -15,7 +16,10 @@ import io.argosy.server.process.ComponentLifecycle;
 import io.argosy.wire.access.AccessPermission.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -56,6 +60,23 @@ class AccessTest {
     }
 
     @Test
+    void fencedBrokerGroupRejectsEveryCall() throws IOException {
+        LeaderWiring leading = leading(ALLOW_ALL);
+        for (ConfigureBackup.Action action : List.of(ConfigureBackup.Action.ENABLE, ConfigureBackup.Action.HAND_OVER)) {
+            leading.proposals().propose(new ConfigureBackup(1, action, Duration.ZERO), outcome -> {});
+        }
+
+        for (Map<String, MessageLite> calls : List.of(
+                ClientRequests.CLASSIC_OF_TOPICS,
+                ClientRequests.OF_TOPICS,
+                ClientRequests.OF_TOPICS_AND_GROUPS,
+                ClientRequests.OF_GROUPS)) {
+            calls.forEach((method, request) ->
+                    assertThat(rejection(leading, method, request)).as(method).contains("is being handed over"));
+        }
+    }
+
+    @Test
     void everyCallIsListedHere() throws IOException {
         Set<String> known = new HashSet<>(ClientRequests.OF_TOPICS.keySet());
         known.addAll(ClientRequests.OF_TOPICS_AND_GROUPS.keySet());
@@ -70,6 +91,11 @@ class AccessTest {
     }
 
     private static void expectRefusal(LeaderWiring leading, String method, MessageLite request, String what) {
+        assertThat(rejection(leading, method, request)).as(method).contains("client c", what);
+    }
+
+    /** Returns the text of the FORBIDDEN error with which the call must end. */
+    private static String rejection(LeaderWiring leading, String method, MessageLite request) {
         LeaderUnderTest.Answer answer = new LeaderUnderTest.Answer();
         Optional.ofNullable(LeaderMethodTable.of(leading).get(method))
                 .orElseThrow()
@@ -80,7 +106,7 @@ class AccessTest {
                         answer);
         Status status = answer.response().orElseThrow().getStatus();
         assertThat(status.getCode()).as(method).isEqualTo(Code.FORBIDDEN);
-        assertThat(status.getMessage()).as(method).contains("client c", what);
+        return status.getMessage();
     }
 
     /** With the topic. */

@@ -486,6 +486,7 @@ class EveryDoorTest {
         operator(rows, "ReplaceSettings", Needs.TO_BE_SUPERUSER, ReplaceSettingsRequest.newBuilder());
         operator(rows, "ListMissingRights", Needs.TO_BE_SUPERUSER, ListMissingRightsRequest.newBuilder());
         operator(rows, "ChangeStage", Needs.TO_BE_SUPERUSER, ChangeStageRequest.newBuilder());
+        operator(rows, "ChangeBackup", Needs.TO_BE_SUPERUSER, Empty.newBuilder());
         operator(rows, "DescribeLeft", Needs.TO_BE_SUPERUSER, DescribeLeftRequest.newBuilder());
         operator(rows, "Diagnostics", Needs.TO_BE_SUPERUSER, Empty.newBuilder());
         operator(rows, "SealSecret", Needs.TO_BE_SUPERUSER, SealSecretRequest.newBuilder());
@@ -497,6 +498,7 @@ class EveryDoorTest {
                 "ChangeMembership",
                 "TransferLeadership",
                 "ReportStop",
+                "ProbeBackupStore",
                 "Scrub",
                 "Drain",
                 "SetLogLevel",

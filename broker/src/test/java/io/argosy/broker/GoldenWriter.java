@@ -132,6 +132,10 @@ final class GoldenWriter {
         LocalCluster cluster =
                 LocalCluster.create(folder, 3, RaftConfig.ReplicationLimits.DEFAULT, storage(flush), disk);
         GoldenWriter writer = new GoldenWriter(cluster, folder);
+        GoldenLevel15Features level15 = new GoldenLevel15Features(writer, cluster);
+        if (features) {
+            level15.restore();
+        }
         writer.fill();
         GoldenFeatures newer = new GoldenFeatures(writer, cluster);
         GoldenLevel10Features level10 = new GoldenLevel10Features(writer, cluster);
@@ -141,6 +145,7 @@ final class GoldenWriter {
             level10.store();
             new GoldenLevel13Features(writer, cluster).store();
             new GoldenLevel14Features(writer, cluster).store();
+            level15.store();
         }
         if (flush == FlushMode.FSYNC) {
             writer.takeBack(disk);

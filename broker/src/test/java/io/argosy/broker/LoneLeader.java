@@ -3,6 +3,7 @@ package io.argosy.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.core.ResourceAuthorizer;
@@ -59,6 +60,16 @@ public final class LoneLeader implements AutoCloseable {
                         new LeaderMemoryBudget(1 << 20),
                         TopicAutoCreateGuard.NONE,
                         FeatureLevelHold.open(folder),
+                        lifecycle.add(
+                                        "backup",
+                                        new BackupWiring(
+                                                "g1",
+                                                new ReplicaId(1),
+                                                BackupConfig.DEFAULT,
+                                                folder,
+                                                state.machine(),
+                                                () -> 0))
+                                .environment,
                         InstantSource.system(),
                         () -> true,
                         nanoClock),

@@ -120,6 +120,16 @@ public interface RaftNode extends AutoCloseable {
         long indexAfterBytes(long bytes);
 
         /**
+         * Returns the term of a committed entry, or 0 for index 0. A replica's reader also knows the term of the entry
+         * just before {@link #firstIndex}. May block on disk I/O.
+         *
+         * @throws TrimmedException if the term is no longer known
+         */
+        default long termAt(long index) {
+            return index == 0 ? 0 : readBlocking(index, 1).get(0).term();
+        }
+
+        /**
          * Returns the entry if it is in the in-memory cache of the newest entries. May be called from any thread and
          * does no disk I/O.
          */

@@ -15,11 +15,14 @@ import io.argosy.broker.api.QueueAssignmentApi;
 import io.argosy.broker.api.QueueLockApi;
 import io.argosy.broker.api.ReceiveAndAckApi;
 import io.argosy.broker.api.TopicCreator;
+import io.argosy.broker.leader.backup.Archiver;
+import io.argosy.broker.leader.backup.BackupEnvironment;
 import io.argosy.broker.leader.consume.BatchReadService;
 import io.argosy.broker.leader.consume.ConsumeService;
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.consume.ConsumerGroupExpiry;
 import io.argosy.broker.leader.consume.ConsumerMetadataReplicator;
+import io.argosy.broker.leader.core.BackupFence;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
@@ -115,6 +118,7 @@ public final class LeaderWiring {
             LeaderMemoryBudget memory,
             TopicAutoCreateGuard otherGroups,
             FeatureLevelHold hold,
+            BackupEnvironment backup,
             InstantSource clock,
             BooleanSupplier clockChecked,
             LongSupplier nanoClock) {}
@@ -131,6 +135,7 @@ public final class LeaderWiring {
     private final UnreadDeletionMonitor deletedUnread;
     private final PendingMessageReader bodies;
     private final LogRetention retention;
+    private final Archiver archiver;
     private final FeatureLevelComponents upgrade;
     private final TransactionResolver transactionEnds;
     private final PublishTopicResolver topicResolver;
@@ -153,7 +158,9 @@ public final class LeaderWiring {
         ReplicatedState state = dependencies.state;
         RaftNode node = dependencies.node;
         InstantSource clock = dependencies.clock;
-        proposer = new CommandProposer(node, state.machine()::result);
+        BackupFence fence = new BackupFence(
+                dependencies.group, () -> state.backup().current().mode());
+        proposer = new CommandProposer(node, state.machine()::result, fence);
         leadership = new LeadershipTracker(dependencies.self);
         state.machine().onRoleChange(leadership::roleChanged);
         state.machine().onApplied(leadership::applied);
@@ -164,7 +171,7 @@ public final class LeaderWiring {
                 dependencies.self.value(),
                 dependencies.nanoClock,
                 dependencies.memory.of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
-        uses = new TopicAccessChecker(state.topics(), dependencies.access);
+        uses = new TopicAccessChecker(state.topics(), fence.guard(dependencies.access));
         service = lifecycle.add(
                 "consuming",
                 ConsumeService.start(
@@ -239,6 +246,22 @@ public final class LeaderWiring {
                 new PreTrimPendingCopier(proposer, state.pending(), bodies, dependencies.loops.workers(), clock),
                 dependencies.retention,
                 clock);
+        archiver = lifecycle.add(
+                "backup",
+                new Archiver(
+                        new Archiver.Dependencies(
+                                node,
+                                dependencies.log,
+                                state,
+                                proposer,
+                                leadership,
+                                fence,
+                                retention::isWaitingForBackup,
+                                dependencies.backup,
+                                clock,
+                                dependencies.clockChecked,
+                                dependencies.nanoClock),
+                        dependencies.loops.timer("backup")));
         upgrade = new FeatureLevelComponents(
                 state.features(),
                 dependencies.hold,
@@ -512,6 +535,10 @@ public final class LeaderWiring {
 
     public LogRetention retention() {
         return retention;
+    }
+
+    public Archiver archiver() {
+        return archiver;
     }
 
     public UnreadDeletionMonitor deletedUnread() {

@@ -53,6 +53,11 @@ public final class MessageLog {
         return raftLog.get().indexAfterBytes(bytes);
     }
 
+    /** Returns the term of a committed entry, or of the entry just before {@link #firstIndex}. May block on the disk. */
+    public long termAt(long index) {
+        return raftLog.get().termAt(index);
+    }
+
     /** Returns the log entry if it is in Raft's in-memory cache of recent entries. Does not block. */
     public Optional<LogEntry> cached(long index) {
         return raftLog.get().cached(index);

@@ -3,6 +3,7 @@ package io.argosy.embedded;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ReplicaAddresses;
+import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.namesrv.NamesrvConfig;
 import io.argosy.raft.RaftConfig;
@@ -259,6 +260,7 @@ public final class DevCluster implements AutoCloseable {
                             List.of(namesrv.registrationAddress()))
                     .withGroup(name(group))
                     .withTls(ENCRYPTION)
+                    .withBackup(BackupConfig.toDirectory(secretFile.resolveSibling("backup")))
                     .withRaft(purpose.raft(advertised.size()))
                     .withListen(new BrokerConfig.Listen(
                             hosts.listen(addresses.client()), addresses.peer(), hosts.listen(addresses.admin()), ops));

@@ -56,6 +56,20 @@ final class CommittedLogReader implements LogReader {
     }
 
     @Override
+    public long termAt(long index) {
+        // Read the terms first: if the log is trimmed meanwhile, they still cover the entry before its new start.
+        var terms = raftLog.terms();
+        if (index != raftLog.firstIndex() - 1) {
+            return LogReader.super.termAt(index);
+        }
+        long term = terms.get(0).term();
+        for (var start : terms) {
+            term = start.firstIndex() <= index ? start.term() : term;
+        }
+        return term;
+    }
+
+    @Override
     public Optional<LogEntry> cached(long index) {
         return index > committedIndex.getAsLong() ? Optional.empty() : tail.get(index);
     }

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.argosy.proto.v1.AbsentFilter;
 import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.BackupGap;
+import io.argosy.proto.v1.BackupInfo;
 import io.argosy.proto.v1.Catchup;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
@@ -282,6 +284,10 @@ public final class TroubledCluster implements AutoCloseable {
                         .setAddress("two:1")
                         .setState("UNREACHABLE")
                         .setDetail("UNAUTHENTICATED"));
+        own.getBackupBuilder()
+                .setState(BackupInfo.State.HANDING_OVER)
+                .setDamage("an object is missing")
+                .addGaps(BackupGap.newBuilder().setFromMillis(1).setRecent(true));
         own.getEncryptionBuilder().setCertificateSeconds(60).setRenewSeconds(-1);
         return own;
     }
@@ -290,6 +296,8 @@ public final class TroubledCluster implements AutoCloseable {
     private DescribeReplicaResponse.Builder strained(DescribeReplicaResponse.Builder own, double share) {
         return own.addAllGauges(gauges(share, limits))
                 .setClockAheadMillis((long) (1000 * share * limits.applyAsDouble("ArgosyClockWrong")))
+                .setBackup(BackupInfo.newBuilder()
+                        .setLagMillis((long) (1000 * share * limits.applyAsDouble("ArgosyBackupLags"))))
                 .setDiskBytes(1_000_000)
                 .setDiskFreeBytes((long) (1_000_000 * limits.applyAsDouble("ArgosyDiskNearlyFull") / share));
     }

@@ -1,4 +1,34 @@
-/** The continuous backup of a broker group to an object store (docs/adr/0054). */
+/**
+ * The continuous backup of a broker group to an object store (docs/adr/0054). The leader uploads committed log entries
+ * in chunks, uploads checkpoints of the state, and commits both in the journal of a timeline. {@code io.argosy.archive}
+ * defines the objects, and {@code io.argosy.broker.state.backup} the replicated state.
+ *
+ * <p>{@link io.argosy.broker.leader.backup.Archiver} runs one {@code ArchiveSession} for each combination of Raft term,
+ * backup mode and timeline in which this replica leads. A session keeps nothing that its successor needs.
+ *
+ * <pre>
+ * phase      work                                          next phase
+ * CHOOSING   seal earlier timelines, replicate a new one   (a new session)
+ * OPENING    read the journal, or write its first record   CHECKING; SEALED; DIVERGED if records are missing
+ * CHECKING   confirm leadership, then compare the last     ARCHIVING; DIVERGED if they differ
+ *            archived entry with the local log
+ * ARCHIVING  upload, commit, expire, verify, poll          CHECKING after a record of another writer; SEALED
+ * SEALED     replicate the fence                           (the session ends)
+ * DIVERGED   none; clients are still served                (a new session, after a reset)
+ * </pre>
+ *
+ * <p>All decisions are made on one event loop, which never blocks. Requests to the store and reads of the log run on an
+ * executor and are retried until the session ends. No send waits for either. The store, the clocks and both executors
+ * are injected, so the simulator runs this code unchanged.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>Only applied entries are uploaded, so a deposed leader can add nothing but committed history.
+ *   <li>{@code replicated archivedIndex <= last index in the journal}. Retention relies only on the replicated value.
+ *   <li>Objects expire only after a quorum has confirmed the leader, and with a clock that a majority has checked.
+ * </ul>
+ */
 @NullMarked
 package io.argosy.broker.leader.backup;
 

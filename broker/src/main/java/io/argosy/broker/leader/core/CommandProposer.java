@@ -3,6 +3,7 @@ package io.argosy.broker.leader.core;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.Completion;
 import io.argosy.broker.api.PendingRequest;
+import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
@@ -18,7 +19,12 @@ import java.util.function.Function;
  * Proposes the leader's commands to the Raft log. The caller receives the state machine's result for the command, or
  * the reason why the command was not applied.
  */
-public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
+public record CommandProposer(RaftNode raft, CommandProposer.Results results, BackupFence fence) {
+
+    /** Creates a proposer that is never fenced. */
+    public CommandProposer(RaftNode raft, Results results) {
+        this(raft, results, new BackupFence("", () -> BackupState.Mode.OFF));
+    }
 
     /**
      * Looks up the result that the state machine produced for a log entry. Call it only on the thread that applies
@@ -130,7 +136,17 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results) {
      * @param type the result type of the command
      */
     public <R> void propose(ByteBuffer payload, Class<R> type, Consumer<Outcome<R>> listener) {
-        raft.propose(payload, LogEntry.crcOf(payload), result -> listener.accept(outcome(result, type)));
+        int crc = LogEntry.crcOf(payload);
+        if (fence.enter()) {
+            raft.propose(payload, crc, result -> {
+                fence.leave();
+                listener.accept(outcome(result, type));
+            });
+        } else if (BackupFence.isExempt(Command.kindOf(payload))) {
+            raft.propose(payload, crc, result -> listener.accept(outcome(result, type)));
+        } else {
+            listener.accept(new Outcome.Busy<>(fence.reason()));
+        }
     }
 
     /**

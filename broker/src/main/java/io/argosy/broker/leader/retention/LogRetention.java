@@ -4,6 +4,8 @@ import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.backup.BackupTable;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -35,6 +37,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The log deletes whole segments, and segment boundaries differ between replicas. A trim by size therefore covers
  * one extra segment.
+ *
+ * <p>While backup is on, a trim stops at the last entry that is known to be in the backup. Only a trim by size at the
+ * hard threshold goes further, so that sends never wait for the backup. Applying that trim records a gap.
  */
 public final class LogRetention implements WriteGate {
 
@@ -80,6 +85,7 @@ public final class LogRetention implements WriteGate {
     private final BrokerStateMachine machine;
     private final QueueIndex queues;
     private final TopicTable topics;
+    private final BackupTable backup;
     private final TrimBlockerFinder holds;
     private final UnackedTrimLossFinder attempted;
     private final PreTrimHook lastChance;
@@ -91,6 +97,7 @@ public final class LogRetention implements WriteGate {
     private volatile Optional<String> closed = Optional.empty();
     private volatile List<WriteBlockedTopic> full = List.of();
     private volatile boolean proposing;
+    private volatile boolean waitingForBackup;
     /**
      * Whether the last log trim stopped early, at delayed or uncommitted transactional messages that were not yet
      * copied to the state store. If so, the next retention check continues the trim, even if no check for expired
@@ -141,6 +148,7 @@ public final class LogRetention implements WriteGate {
         this.machine = state.machine();
         this.queues = state.queues();
         this.topics = state.topics();
+        this.backup = state.backup();
         this.holds = new TrimBlockerFinder(state.progress(), queues, refusing, expired);
         this.attempted = new UnackedTrimLossFinder(state.progress(), queues);
         this.lastChance = lastChance;
@@ -207,7 +215,12 @@ public final class LogRetention implements WriteGate {
         if (!status.leading() || !shortOfSpace) {
             full(List.of());
         }
-        if (status.leading() && !proposing && !dropping) {
+        waitingForBackup = false;
+        // A fenced broker group deletes nothing, because it may hold messages that its successor lacks.
+        if (status.leading()
+                && !proposing
+                && !dropping
+                && !backup.current().mode().isFenced()) {
             proposeTrim(status, share, logBytesMax);
         }
         deletedUnread.scan(status.leading());
@@ -242,6 +255,11 @@ public final class LogRetention implements WriteGate {
      */
     public boolean isDeletingSegments() {
         return dropping;
+    }
+
+    /** Returns whether the last {@link #check} wanted to free the space of entries that are not in the backup yet. */
+    public boolean isWaitingForBackup() {
+        return waitingForBackup;
     }
 
     private void watch(RaftStatus status, double share, long logBytesMax) {
@@ -282,8 +300,15 @@ public final class LogRetention implements WriteGate {
     private void proposeTrim(RaftStatus status, double share, long logBytesMax) {
         long now = clock.millis();
         boolean ageIsDue = now >= nextAgeCheckMillis;
-        long bySize = share >= config.trimShare() ? withoutUnread(bySize(status, share, logBytesMax)) : 0;
-        long byAge = ageIsDue || stoppedShort ? byAge(status, now) : 0;
+        BackupState backedUp = backup.current();
+        long archivedIndex = backedUp.mode().isArchiving() ? backedUp.progress().archivedIndex() : Long.MAX_VALUE;
+        long bySize = 0;
+        if (share >= config.trimShare()) {
+            long wanted = bySize(status, share, logBytesMax);
+            waitingForBackup = wanted > archivedIndex;
+            bySize = withoutUnread(share >= config.trimHardShare() ? wanted : Math.min(wanted, archivedIndex));
+        }
+        long byAge = ageIsDue || stoppedShort ? Math.min(byAge(status, now), archivedIndex) : 0;
         stoppedShort = false;
         // A replica that needs trimmed entries gets a snapshot, so a slow follower does not block trimming.
         long bounded = Math.min(Math.max(bySize, byAge), status.appliedIndex());

@@ -278,6 +278,14 @@ final class AdminRpcTable {
         // Requires a superuser, because the response names all topics and consumer groups.
         unaudited(AdminGrpc.getDescribeLeftMethod(), RequiredAccess.superuser(), atLeader(stages::describeLeft));
 
+        BackupHandler backup = new BackupHandler(parts, others, clock);
+        row(
+                AdminGrpc.getChangeBackupMethod(),
+                RequiredAccess.superuser(),
+                AuditRule.of("change backup"),
+                atLeader(Feature.BACKUP, backup::change));
+        unaudited(AdminGrpc.getProbeBackupStoreMethod(), RequiredAccess.clusterSecret(), backup::probe);
+
         ClusterSettingsHandler settings = new ClusterSettingsHandler(parts, clock);
         UserSecretEncryptor secrets = new UserSecretEncryptor(parts.cluster());
         unaudited(AdminGrpc.getDescribeSettingsMethod(), RequiredAccess.superuser(), settings::describe);

@@ -93,6 +93,13 @@ public record BackupState(
         }
     }
 
+    /** Returns the confirmed end of the newest timeline that has a journal, where a new timeline would fork. */
+    public Optional<Fork> nextFork() {
+        return timeline.filter(current -> progress.recordNumber() > 0)
+                .map(current -> new Fork(current.id(), progress.archivedIndex(), true))
+                .or(() -> parent);
+    }
+
     BackupState withMode(Mode next) {
         return new BackupState(next, window, sinceMillis, timeline, parent, progress, gaps, gapsTotal);
     }

@@ -99,16 +99,8 @@ public final class BackupTable implements CommandApplier {
     private static BackupState withoutTimeline(BackupState from, long nowMillis) {
         return from.withTimeline(
                 Optional.empty(),
-                lastFork(from).map(fork -> new Fork(fork.timeline(), fork.index(), false)),
+                from.nextFork().map(fork -> new Fork(fork.timeline(), fork.index(), false)),
                 nowMillis);
-    }
-
-    /** Returns the confirmed end of the newest timeline that has a journal. */
-    private static Optional<Fork> lastFork(BackupState from) {
-        return from.timeline()
-                .filter(timeline -> from.progress().recordNumber() > 0)
-                .map(timeline -> new Fork(timeline.id(), from.progress().archivedIndex(), true))
-                .or(from::parent);
     }
 
     private BackupState begin(BeginBackupTimeline command, long nowMillis) {
@@ -117,7 +109,7 @@ public final class BackupTable implements CommandApplier {
                 .filter(current ->
                         current.groupUuid().equals(next.groupUuid()) && current.recoveryEpoch() == next.recoveryEpoch())
                 .isPresent();
-        Optional<Fork> parent = lastFork(state);
+        Optional<Fork> parent = state.nextFork();
         // A reset may have overtaken a command that was meant to continue the parent.
         boolean inheritable = command.inheritedIndex() == 0
                 || parent.filter(fork -> fork.usable() && fork.index() == command.inheritedIndex())

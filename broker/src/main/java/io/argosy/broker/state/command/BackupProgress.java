@@ -29,6 +29,20 @@ public record BackupProgress(
 
     public static final BackupProgress NONE = new BackupProgress(0, 0, 0, 0, 0, 0, 0, 0, "");
 
+    /** Returns a copy with the result of a newer verification. */
+    public BackupProgress verifiedAt(long millis, String found) {
+        return new BackupProgress(
+                recordNumber,
+                archivedIndex,
+                archivedMillis,
+                checkpointIndex,
+                checkpointMillis,
+                restorableFromMillis,
+                sizeBytes,
+                millis,
+                found);
+    }
+
     /** Returns the number of bytes that {@link #put} writes. */
     public int encodedBytes() {
         return 8 * 8 + CommandStringCodec.encode(damage).length;

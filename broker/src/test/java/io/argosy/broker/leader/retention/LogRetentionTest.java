@@ -7,14 +7,19 @@ import com.google.protobuf.ByteString;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.leader.consume.Consumers;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor.Loss;
+import io.argosy.broker.state.command.BackupProgress;
+import io.argosy.broker.state.command.BackupTimeline;
+import io.argosy.broker.state.command.BeginBackupTimeline;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
 import io.argosy.broker.state.feature.Feature;
@@ -33,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
@@ -92,6 +98,28 @@ class LogRetentionTest {
 
     private void pass(Duration time) {
         leader.nowMillis.addAndGet(time.toMillis());
+    }
+
+    @Test
+    void expiredMessagesStayUntilTheyAreInTheBackup() {
+        createTopic("orders", Duration.ofHours(2));
+        LogRetention retention = retention(1 << 30);
+        BackupTimeline timeline = new BackupTimeline(new UUID(1, 1), new UUID(2, 2), 0);
+        leader.commit(new ConfigureBackup(leader.nowMillis.get(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
+        leader.commit(new BeginBackupTimeline(leader.nowMillis.get(), timeline, 0));
+        publish(10);
+        long archivedIndex = leader.raft.status().appliedIndex() - 5;
+        leader.commit(new RecordBackupProgress(
+                leader.nowMillis.get(),
+                timeline.id(),
+                false,
+                new BackupProgress(1, archivedIndex, 1, 0, 0, 0, 0, 0, "")));
+        pass(Duration.ofDays(1));
+
+        retention.check();
+
+        assertThat(leader.queues.trimIndex()).isEqualTo(archivedIndex);
+        assertThat(leader.state.backup().current().gaps()).isEmpty();
     }
 
     @Test

@@ -96,6 +96,7 @@ class AuditEventFormatterTest {
                         "SealSecret",
                         // Between servers.
                         "ReportStop",
+                        "ProbeBackupStore",
                         "ListChangedSettings",
                         "NoteChange");
     }

@@ -22,6 +22,7 @@ public final class Judge {
 
     private final Sends sends = new Sends();
     private final Readers readers = new Readers(sends);
+    private final BackupChecker backup = new BackupChecker();
     private final List<Line> story = new ArrayList<>();
     private final Set<String> shortened = new HashSet<>();
     private long now;
@@ -413,6 +414,10 @@ public final class Judge {
 
     private static String seconds(long millis) {
         return millis / 1000 + " s";
+    }
+
+    public BackupChecker backup() {
+        return backup;
     }
 
     /** All of them, for those that count which ones a campaign could have broken. */

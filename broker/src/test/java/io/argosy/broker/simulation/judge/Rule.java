@@ -79,7 +79,25 @@ public enum Rule {
             "The messages of a lost response are redelivered when their lease ends, even if the connection stays open."),
     LATE_ACK(
             "concepts/consumers.md#leases-and-the-acknowledgement-timeout",
-            "A late acknowledgement from a push consumer is accepted unless the offsets were reset.");
+            "A late acknowledgement from a push consumer is accepted unless the offsets were reset."),
+    BACKUP_PREFIX(
+            "concepts/guarantees.md#backup",
+            "A backup contains exactly the committed log entries, in order, apart from its gaps."),
+    BACKUP_RETAINED("concepts/guarantees.md#backup", "Retention waits for the backup unless the log is nearly full."),
+    BACKUP_NO_WAIT("concepts/guarantees.md#backup", "Sends never wait for the backup store."),
+    BACKUP_GAP(
+            "concepts/guarantees.md#backup",
+            "An entry that is deleted before it is in the backup is reported as a gap."),
+    BACKUP_RESUMES(
+            "concepts/guarantees.md#backup",
+            "After a failure or a gap, the backup catches up and becomes restorable again."),
+    BACKUP_WINDOW("concepts/guarantees.md#backup", "A restorable time stays restorable until it leaves the window."),
+    BACKUP_HAND_OVER(
+            "concepts/guarantees.md#backup",
+            "A completed hand-over has everything that was acknowledged in the backup."),
+    BACKUP_FENCED(
+            "concepts/guarantees.md#backup",
+            "A broker group that was taken over stops serving clients, even if it is idle.");
 
     private final String section;
     private final String statement;

@@ -22,6 +22,17 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RulesTest {
 
     private static final Map<Rule, Consumer<Judge>> BAD = new EnumMap<>(Map.ofEntries(
+            Map.entry(Rule.BACKUP_PREFIX, judge -> judge.backup().isInJournal(1, false)),
+            Map.entry(Rule.BACKUP_RETAINED, judge -> judge.backup().gapIsReported(1, 2, 1_000)),
+            Map.entry(Rule.BACKUP_NO_WAIT, judge -> judge.backup().rejectsSends(20_000)),
+            Map.entry(Rule.BACKUP_GAP, judge -> judge.backup().areDeleted(1, 1)),
+            Map.entry(Rule.BACKUP_RESUMES, judge -> judge.backup().shouldBeRestorable(1, false)),
+            Map.entry(Rule.BACKUP_WINDOW, judge -> judge.backup().wasRestorable(1, false)),
+            Map.entry(Rule.BACKUP_HAND_OVER, judge -> {
+                judge.backup().acknowledged(2);
+                judge.backup().handedOverAt(1);
+            }),
+            Map.entry(Rule.BACKUP_FENCED, judge -> judge.backup().shouldBeFenced(false)),
             Map.entry(Rule.PLACE, judge -> {
                 send(judge, "m1", "");
                 judge.stored("m1", 0);

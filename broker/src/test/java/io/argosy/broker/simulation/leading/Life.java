@@ -101,6 +101,7 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
                         new LeaderMemoryBudget(64 << 20),
                         TopicAutoCreateGuard.NONE,
                         everything(),
+                        world.backup().environmentOf(this),
                         clock,
                         clock::isCompared,
                         this::nanoTime),
@@ -188,6 +189,7 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
             state.machine().flush();
         }
         if (random.nextInt(6) == 0 || leading.retention().isShortOfSpace()) {
+            world.backup().retentionSees(log.share());
             leading.retention().check();
         }
         leading.runChecks(peer -> CompletableFuture.completedFuture(world.levelKnownTo(peer)));

@@ -375,6 +375,11 @@ final class ReplicaLog implements RaftNode {
         }
 
         @Override
+        public long termAt(long index) {
+            return index > 0 && index == firstIndex - 1 ? group.entry(index).term() : LogReader.super.termAt(index);
+        }
+
+        @Override
         public Optional<LogEntry> cached(long index) {
             return index >= firstIndex && index <= commitIndex && index > commitIndex - cached
                     ? Optional.of(group.entry(index))

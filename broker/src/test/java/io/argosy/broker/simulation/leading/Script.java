@@ -65,7 +65,9 @@ record Script(
         /** Listeners outlast their leases, responses are dropped, and consumers send atomically. */
         LEASES(20),
         /** The leader applies entries late, while recalls, commits, rollbacks and trims overtake its decisions. */
-        STALE_LEADER(40);
+        STALE_LEADER(40),
+        /** Backup is on, its store drops, delays and repeats requests, and leaders change. */
+        BACKUP(40);
 
         /** One of so many messages fails always, and another one ends its consumers. */
         final int fates;
@@ -78,6 +80,9 @@ record Script(
         static Theme of(long seed) {
             if (seed % 32 == 6) {
                 return SMALL_LOG;
+            }
+            if (seed % 32 == 28) {
+                return BACKUP;
             }
             if (seed % 512 == 128) {
                 return DAYS;
@@ -127,7 +132,8 @@ record Script(
      * theme needs the newest level.
      */
     static int firstLevel(long seed) {
-        boolean mayBeOlder = Theme.of(seed) != Theme.MISTAKES && Theme.of(seed) != Theme.OUTAGE;
+        boolean mayBeOlder =
+                Theme.of(seed) != Theme.MISTAKES && Theme.of(seed) != Theme.OUTAGE && Theme.of(seed) != Theme.BACKUP;
         return mayBeOlder && seed % 7 == 0 ? Feature.WAITING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
 
@@ -206,7 +212,7 @@ record Script(
                     }
                 }
                 case FILTERS, DEADLY_MESSAGES, DAYS, MISTAKES -> only(random.nextInt(4) == 0);
-                case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER -> only(false);
+                case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP -> only(false);
                 case LEASES -> only(random.nextBoolean());
                 case LETTERS_GO_BACK -> only(true);
                 case OUTAGE -> {
@@ -224,6 +230,9 @@ record Script(
             if (theme == Theme.STALE_LEADER) {
                 staleLeader();
             }
+            if (theme == Theme.BACKUP) {
+                backup();
+            }
             operators();
             for (int day = 1; theme == Theme.DAYS && day < DAYS; day++) {
                 long nightMillis = DAY_MILLIS * (day - 1) + LONG_MILLIS;
@@ -234,11 +243,14 @@ record Script(
             if (theme == Theme.SMALL_LOG) {
                 logBytesMax = 7_000L + random.nextInt(5_000);
             }
+            if (theme == Theme.BACKUP && random.nextInt(3) > 0) {
+                logBytesMax = 16_000L + random.nextInt(16_000);
+            }
             if (theme != Theme.OUTAGE && random.nextInt(3) == 0) {
                 add(anyTime(), "a clock is wrong", (world, dice) -> world.breakClock(world.anyMachine(dice), dice));
             }
             // A pull consumer would get a letter that goes back once more.
-            if (theme != Theme.LETTERS_GO_BACK && random.nextInt(3) == 0) {
+            if (theme != Theme.LETTERS_GO_BACK && theme != Theme.BACKUP && random.nextInt(3) == 0) {
                 String topic = topics.get(random.nextInt(topics.size())).name;
                 add(anyTime(), "L1 pulls from " + topic, (world, dice) -> world.pull("L1", topic, dice));
             }
@@ -469,6 +481,26 @@ record Script(
                             ? Producer.Then.ROLL_BACK_AGAIN
                             : List.of(Producer.Then.COMMIT, Producer.Then.ROLL_BACK, Producer.Then.FORGET)
                                     .get(random.nextInt(3));
+        }
+
+        private void backup() {
+            add(
+                    random.nextInt(5_000),
+                    "an operator enables backup",
+                    (world, dice) -> world.backup().enable(dice));
+            faults();
+            for (int i = random.nextInt(3); i > 0; i--) {
+                add(
+                        anyTime(),
+                        "the backup store is down",
+                        (world, dice) -> world.backup().takeStoreDown(dice.nextLong(30 * VirtualTime.SECOND)));
+            }
+            if (random.nextInt(4) == 0) {
+                add(
+                        anyTime(),
+                        "an operator resets the backup",
+                        (world, dice) -> world.backup().reset());
+            }
         }
 
         private void outage() {

@@ -82,6 +82,7 @@ final class World {
     private final GroupLog group;
     private final Doors doors = new Doors();
     private final Places places = new Places(this);
+    private final SimulatedBackup backup;
     private final SplittableRandom random;
     private final Map<String, Slot> clients = new TreeMap<>();
     private final Map<String, Producer> producers = new TreeMap<>();
@@ -116,6 +117,7 @@ final class World {
 
     World(Script script) {
         this.script = script;
+        this.backup = new SimulatedBackup(this, script.seed());
         this.random = new SplittableRandom(script.seed() * 0x9E3779B97F4A7C15L);
         this.group = new GroupLog(time, this::rest, random.split());
         for (int i = 1; i <= REPLICAS; i++) {
@@ -128,6 +130,13 @@ final class World {
 
     /** @throws Broken if a promise is */
     void run() {
+        try (backup) {
+            runScript();
+            backup.finish();
+        }
+    }
+
+    private void runScript() {
         group.machines().forEach(Machine::start);
         group.begin();
         runUntilLed();
@@ -263,6 +272,10 @@ final class World {
         return places;
     }
 
+    SimulatedBackup backup() {
+        return backup;
+    }
+
     Script plan() {
         return script;
     }
@@ -330,6 +343,12 @@ final class World {
         for (String name : clients.keySet()) {
             client(name).ifPresent(dice.nextBoolean() ? ReadingClient::leave : ReadingClient::die);
         }
+    }
+
+    /** Ends the consumers, and does not start them again. */
+    void stopClients(SplittableRandom dice) {
+        endConsumers(dice);
+        clients.clear();
     }
 
     void startConsumers() {
@@ -491,7 +510,7 @@ final class World {
     // ---- operators
 
     /** Again until it is committed. */
-    private void operate(LongFunction<Command> command, Consumer<Long> done) {
+    void operate(LongFunction<Command> command, Consumer<Long> done) {
         Optional<Life> at = leader();
         Runnable again = () -> time.after(AGAIN_NANOS, () -> operate(command, done));
         if (at.isEmpty()) {

@@ -191,6 +191,28 @@ public final class MetricCatalog {
                     "Parked transactions: those still open 456 seconds after their message was stored,"
                             + " counted up to 10,000 (leader only)"),
             gauge(
+                    "argosy_backup_state",
+                    "State of the backup: 0 off, 1 starting, 2 archiving, 3 failing, 4 diverged, 5 handing over, 6 handed"
+                            + " over, 7 taken over. Only the leader reports 3, 4 and 6"),
+            gauge(
+                    "argosy_backup_lag_seconds",
+                    "Age of the oldest committed log entry that is not in the backup: the recovery point (leader only)"),
+            gauge(
+                    "argosy_backup_lag_bytes",
+                    "Size of the committed log entries that are not in the backup (leader only)"),
+            gauge(
+                    "argosy_backup_checkpoint_age_seconds",
+                    "Age of the newest restorable checkpoint in the backup; 0 if there is none"),
+            gauge("argosy_backup_size_bytes", "Approximate size of the current backup timeline in the store"),
+            gauge("argosy_backup_recent_gaps", "Gaps in the backup that are open or ended less than a day ago"),
+            gauge(
+                    "argosy_backup_broken",
+                    "1 if the backup has diverged, failed its daily verification, or has no recent checkpoint"),
+            counter("argosy_backup_gaps_total", "Gaps that the backup of the broker group has ever had"),
+            counter(
+                    "argosy_backup_errors_total",
+                    "Failed backup tasks, such as requests to the store; each is retried"),
+            gauge(
                     "argosy_topics_full",
                     "Topics that reject new messages because they retain unread messages for a consumer"
                             + " group (leader only)"));

@@ -8,7 +8,12 @@ import picocli.CommandLine.Command;
         name = "backup",
         description = "Backs up broker groups continuously to a bucket or a directory, and restores them.",
         subcommands = {
+            BackupSettingsCommands.Enable.class,
             BackupStatusCommand.class,
+            BackupSettingsCommands.Alter.class,
+            BackupSettingsCommands.Disable.class,
+            BackupSettingsCommands.Reset.class,
+            BackupHandOverCommand.class,
             PromoteCommand.class,
         },
         footer = "argosy backup status")

@@ -26,6 +26,7 @@ public enum AlertThreshold {
     REPLICA_LAG_SECONDS(10, "ArgosyReplicaLags"),
     /** The clock skew, in seconds, beyond which replicas treat a clock as wrong. */
     CLOCK_SECONDS(5, "ArgosyClockWrong"),
+    BACKUP_LAG_SECONDS(300, "ArgosyBackupLags"),
     OVERDUE_SECONDS(60, "ArgosyDelayedMessagesLate"),
     /**
      * The age in seconds of a consumer group's oldest unread message at which the Prometheus alert fires. The

@@ -135,6 +135,7 @@ public record ClusterHealth(List<HealthIssue> troubles) {
         }
         List<DescribeReplicaResponse> answers = ObservedReplica.answers(group, seen);
         issues.addAll(UnreadRetentionIssues.of(answers));
+        issues.addAll(BackupIssues.of(group.name(), answers));
         int changes = answers.stream()
                 .mapToInt(DescribeReplicaResponse::getRecentLeaderChanges)
                 .max()

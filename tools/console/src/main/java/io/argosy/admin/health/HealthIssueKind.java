@@ -23,6 +23,9 @@ public enum HealthIssueKind {
     NAME_TAKEN(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyNameTaken"),
     SECRETS_DIFFER(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosySecretsDiffer"),
     CLOCK_WRONG(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyClockWrong"),
+    BROKER_GROUP_FENCED(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyBrokerGroupFenced"),
+    BACKUP_BROKEN(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyBackupBroken"),
+    BACKUP_GAP(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyBackupGap"),
     DISK_SLOW(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyDiskSlow"),
     ADDRESS_UNREACHABLE(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyAddressUnreachable"),
     FIFO_TOPIC_SPLIT(Severity.WRONG, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
@@ -56,6 +59,7 @@ public enum HealthIssueKind {
     SHRINKS(Severity.LATE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupLags"),
     REPLICA_CATCHES_UP(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyReplicaLags"),
     REPLICA_LAGS(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyReplicaLags"),
+    BACKUP_LAGS(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyBackupLags"),
     DISK_NEARLY_FULL(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyDiskNearlyFull"),
     LEADER_CHANGES(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyLeaderChangesOften"),
     NAME_SERVER_MISSING(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyNameServerMissing"),
@@ -106,7 +110,7 @@ public enum HealthIssueKind {
     /**
      * Whether an issue makes {@code argosy cluster status} exit with an error ({@code FAILS}) or is only printed
      * ({@code NOTES}). New kinds of issue must use {@code NOTES}, so that they do not break scripts that wait for exit
-     * code 0.
+     * code 0. Only an issue of a feature that is off by default, such as backup, may use {@code FAILS}.
      */
     private enum ExitCodeEffect {
         FAILS,

@@ -88,6 +88,12 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             .jsonIfSet("damage", row -> row.backup.getDamage())
             .jsonIfSet("problem", row -> row.backup.getProblem());
 
+    /** Returns the window as it is written on the command line, such as "7d" or "90m". */
+    public static String windowText(BackupInfo backup) {
+        Duration window = Duration.ofMillis(backup.getWindowMillis());
+        return window.equals(Duration.ofDays(window.toDays())) ? window.toDays() + "d" : Durations.format(window);
+    }
+
     private static Optional<String> time(long millis) {
         return millis == 0
                 ? Optional.empty()

@@ -1,0 +1,116 @@
+package io.argosy.broker;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.ObjectStore;
+import io.argosy.archive.ObjectStores;
+import io.argosy.archive.StoreOptions;
+import io.argosy.broker.leader.backup.Archiver;
+import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.broker.leader.backup.BackupEnvironment;
+import io.argosy.broker.state.store.BrokerStateMachine;
+import io.argosy.raft.ReplicaId;
+import io.argosy.wire.grpc.DaemonThreads;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Owns the object store and the I/O threads of a broker's backup. Both are created on first use, so a broker without
+ * backup has neither, and a broker starts while its store is down.
+ */
+final class BackupWiring implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(BackupWiring.class);
+
+    private static final long STOP_SECONDS = 5;
+
+    final BackupEnvironment environment;
+
+    private final String group;
+    private final ReplicaId self;
+    private final BackupConfig backup;
+    private final ThreadPoolExecutor threads;
+
+    // Guarded by this, because several I/O threads may open the archive at once.
+    private Optional<ObjectStore> store = Optional.empty();
+
+    BackupWiring(
+            String group,
+            ReplicaId self,
+            BackupConfig backup,
+            Path dataFolder,
+            BrokerStateMachine machine,
+            LongSupplier recoveryEpoch) {
+        this.group = group;
+        this.self = self;
+        this.backup = backup;
+        // The queue needs no limit: a session has a fixed number of tasks, and those of an ended session do nothing.
+        threads = new ThreadPoolExecutor(
+                BackupEnvironment.IO_THREADS,
+                BackupEnvironment.IO_THREADS,
+                1,
+                TimeUnit.MINUTES,
+                new LinkedBlockingQueue<>(),
+                DaemonThreads.numbered("backup-io-" + self),
+                new ThreadPoolExecutor.DiscardPolicy());
+        threads.allowCoreThreadTimeOut(true);
+        environment = new BackupEnvironment(
+                backup,
+                this::open,
+                machine::snapshot,
+                dataFolder.resolve("backup-checkpoints"),
+                threads,
+                recoveryEpoch,
+                UUID::randomUUID);
+        Archiver.deleteLeftovers(environment);
+    }
+
+    /** Reads the key file on every call, so that a new leader uses a new key without a restart. */
+    private synchronized Archive open() throws IOException {
+        if (store.isEmpty()) {
+            String url = backup.url()
+                    .orElseThrow(() -> new IOException("replica " + self
+                            + " has no backup.url: set it in the configuration of every replica, and restart them"));
+            BackupConfig.S3 s3 = backup.s3();
+            store = Optional.of(ObjectStores.open(
+                    url,
+                    new StoreOptions(
+                            s3.endpoint(),
+                            s3.region(),
+                            s3.pathStyle(),
+                            s3.createOnlyHeader(),
+                            StoreOptions.DEFAULT.requestTimeout())));
+        }
+        ArchiveKeys keys =
+                backup.keyFile().isPresent() ? ArchiveKeys.load(backup.keyFile().get()) : ArchiveKeys.NONE;
+        return new Archive(store.get(), keys, group);
+    }
+
+    @Override
+    public void close() throws IOException {
+        threads.shutdownNow();
+        try {
+            if (!threads.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
+                log.warn("a request to the backup store is still running; the broker stops without waiting for it");
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return;
+        }
+        Archiver.deleteLeftovers(environment);
+        synchronized (this) {
+            if (store.isPresent()) {
+                store.get().close();
+            }
+        }
+    }
+}

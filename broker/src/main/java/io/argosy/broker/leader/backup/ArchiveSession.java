@@ -1,0 +1,384 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.Checkpoint;
+import io.argosy.archive.CheckpointUpload;
+import io.argosy.archive.ChunkRef;
+import io.argosy.archive.CommitResult;
+import io.argosy.archive.ExpiredTimelineException;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.JournalWriter;
+import io.argosy.archive.LogPosition;
+import io.argosy.archive.Seal;
+import io.argosy.archive.TimelineOwner;
+import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.command.BackupProgress;
+import io.argosy.broker.state.command.BackupTimeline;
+import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode.TrimmedException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the journal of one timeline during one Raft term. The package documentation lists the phases. Methods run on
+ * the backup's event loop unless noted.
+ */
+final class ArchiveSession {
+
+    private static final Logger log = LoggerFactory.getLogger(ArchiveSession.class);
+
+    private enum Phase {
+        CHOOSING,
+        OPENING,
+        CHECKING,
+        ARCHIVING,
+        SEALED,
+        DIVERGED
+    }
+
+    /** The parts of a session that exist once the journal is open. */
+    private record OpenJournal(JournalWriter writer, CheckpointUploader checkpoints, BackupMaintenance maintenance) {}
+
+    private final SessionContext context;
+
+    /** The replicated state when the session began, which is before it first read the journal. */
+    private final BackupState initial;
+
+    private final TimelineStarter starter;
+    private final Optional<ProgressReporter> reporter;
+
+    /** Runs the requests that read or append to the journal, one at a time. */
+    private final TaskSlot journal;
+
+    private final TaskSlot barrier;
+
+    private Phase phase;
+    private Optional<OpenJournal> open = Optional.empty();
+    private Optional<ChunkPipeline> chunks = Optional.empty();
+
+    /** The newest state of the journal that is known to match the local log. */
+    private Optional<JournalHead> accepted = Optional.empty();
+
+    private BackupProgress progress;
+    private long journalNanos;
+    private Optional<ReplaceClusterSettings> archivedUsers = Optional.empty();
+    private Optional<String> divergence = Optional.empty();
+
+    /** During a hand-over, the index after which the broker group has acknowledged nothing. */
+    private OptionalLong handOverIndex = OptionalLong.empty();
+
+    private volatile BackupStatus status;
+
+    ArchiveSession(SessionContext context, BackupState initial) {
+        this.context = context;
+        this.initial = initial;
+        this.progress = initial.progress();
+        this.starter = new TimelineStarter(context, initial, this::sealed);
+        this.reporter = initial.timeline().map(timeline -> new ProgressReporter(context, timeline.id()));
+        this.journal = new TaskSlot(context);
+        this.barrier = new TaskSlot(context);
+        this.phase = initial.timeline().filter(starter::isOwn).isPresent() ? Phase.OPENING : Phase.CHOOSING;
+        this.status = currentStatus();
+    }
+
+    /** Callable from any thread. */
+    BackupStatus status() {
+        return status;
+    }
+
+    /** Starts every task that is due and possible. */
+    void advance() {
+        switch (phase) {
+            case CHOOSING -> starter.advance();
+            case OPENING -> openJournal();
+            case CHECKING -> checkJournal();
+            case ARCHIVING -> archive(open.orElseThrow(), chunks.orElseThrow());
+            case SEALED -> reporter.orElseThrow().advance(progress, true);
+            case DIVERGED -> {}
+        }
+        status = currentStatus();
+    }
+
+    void close() {
+        context.close();
+        open.ifPresent(parts -> parts.checkpoints.abandon());
+    }
+
+    // Opening and checking the journal.
+
+    private void openJournal() {
+        if (journal.isReady()) {
+            journal.run("open the journal", this::resumeOrBegin, next -> next.run());
+        }
+    }
+
+    /** Runs on the I/O executor, and returns the transition for the event loop. */
+    private Runnable resumeOrBegin() throws IOException {
+        Archive archive = context.environment.archive().open();
+        BackupTimeline timeline = initial.timeline().orElseThrow();
+        TimelineOwner owner = new TimelineOwner(timeline.groupUuid(), timeline.recoveryEpoch());
+        Optional<JournalWriter> resumed;
+        try {
+            resumed = archive.resume(timeline.id(), owner);
+        } catch (ExpiredTimelineException e) {
+            return this::sealed;
+        }
+        if (resumed.isEmpty() && initial.progress().recordNumber() > 0) {
+            return () -> diverged("the store has no journal of timeline " + timeline.id()
+                    + "; if backup.url is wrong or its directory is not mounted, correct that and restart the broker");
+        }
+        long inheritedIndex = initial.progress().archivedIndex();
+        JournalWriter writer;
+        if (resumed.isPresent()) {
+            writer = resumed.get();
+        } else if (inheritedIndex > 0) {
+            writer = archive.fork(
+                    timeline.id(), owner, initial.parent().orElseThrow().timeline(), inheritedIndex, context.millis());
+        } else {
+            writer = archive.begin(timeline.id(), owner, context.trimPosition(), context.millis());
+        }
+        return () -> {
+            open = Optional.of(new OpenJournal(
+                    writer, new CheckpointUploader(context, writer), new BackupMaintenance(context, archive, writer)));
+            phase = Phase.CHECKING;
+        };
+    }
+
+    private void checkJournal() {
+        if (!journal.isReady()) {
+            return;
+        }
+        JournalHead head = open.orElseThrow().writer.head();
+        if (head.seal().filter(seal -> seal.reason() != Seal.Reason.RESET).isPresent()) {
+            sealed();
+        } else if (head.seal().isPresent()) {
+            // This replica's own broker group may have been reset. Then a later state ends this session.
+            confirmThen(committedIndex -> diverged("a copy of this broker group has reset the backup"));
+        } else if (head.number() < progress.recordNumber()) {
+            diverged("the journal ends at record " + head.number() + ", but record " + progress.recordNumber()
+                    + " was written: the store has lost objects");
+        } else {
+            // The head was read before this confirmation, so a record of this broker group cannot be ahead of it.
+            confirmThen(committedIndex -> journal.run(
+                    "compare the journal with the log", () -> matchesLog(head.last(), committedIndex), matches -> {
+                        if (matches) {
+                            resumeAfter(head);
+                        } else {
+                            diverged("entry " + head.last().index() + " in the journal is not in this broker group's"
+                                    + " log: a copy of its data directories writes to the same store, or the data"
+                                    + " directories were replaced with older ones");
+                        }
+                    }));
+        }
+    }
+
+    private void confirmThen(Consumer<Long> action) {
+        journal.await("confirm the leadership", context.confirmLeadership(), action);
+    }
+
+    /** Runs on the I/O executor. */
+    private boolean matchesLog(LogPosition last, long committedIndex) {
+        if (last.index() > committedIndex) {
+            return false;
+        }
+        if (last.index() <= context.trimIndex()) {
+            try {
+                return last.term() == context.dependencies.log().termAt(last.index());
+            } catch (TrimmedException deleted) {
+                // Nothing is left to compare. Another writer would still be found at its next record.
+                return true;
+            }
+        }
+        LogEntry local =
+                context.dependencies.log().readBlocking(last.index(), 1).get(0);
+        return last.matches(local.term(), local.payloadCrc());
+    }
+
+    private void resumeAfter(JournalHead head) {
+        if (accepted.isEmpty()) {
+            log.info(
+                    "the backup continues timeline={} afterIndex={}",
+                    head.timeline(),
+                    head.last().index());
+        }
+        accept(head);
+        restartChunks();
+        reporter.orElseThrow().changed();
+        phase = Phase.ARCHIVING;
+    }
+
+    private void restartChunks() {
+        chunks = Optional.of(new ChunkPipeline(
+                context, open.orElseThrow().writer, accepted.orElseThrow().last()));
+    }
+
+    private void accept(JournalHead head) {
+        accepted = Optional.of(head);
+        Optional<LogPosition> newest =
+                head.checkpoints().stream().map(Checkpoint::position).reduce((older, newer) -> newer);
+        progress = new BackupProgress(
+                head.number(),
+                head.last().index(),
+                head.last().timeMillis(),
+                newest.map(LogPosition::index).orElse(0L),
+                newest.map(LogPosition::timeMillis).orElse(0L),
+                head.periods().stream()
+                        .findFirst()
+                        .map(period -> period.from().timeMillis())
+                        .orElse(0L),
+                head.sizeBytes(),
+                progress.verifiedMillis(),
+                progress.damage());
+    }
+
+    private void sealed() {
+        log.error("another cluster has taken over the backup, so this broker group stops serving clients");
+        reporter.orElseThrow().changed();
+        phase = Phase.SEALED;
+    }
+
+    private void diverged(String why) {
+        divergence = Optional.of(why + ". Nothing is backed up until 'argosy backup reset' starts a new timeline");
+        log.error("the backup has stopped: {}", divergence.get());
+        phase = Phase.DIVERGED;
+    }
+
+    // Archiving.
+
+    private void archive(OpenJournal parts, ChunkPipeline pipeline) {
+        boolean handingOver = initial.mode() == BackupState.Mode.HANDING_OVER;
+        pipeline.advance(handingOver || context.dependencies.retentionWaits().getAsBoolean());
+        // Maintenance deletes objects, so it never runs while a checkpoint that may reuse them is under way.
+        parts.checkpoints.advance(progress, parts.maintenance.isIdle());
+        if (parts.checkpoints.isIdle()) {
+            parts.maintenance.advance(progress, this::verified);
+        }
+        if (journal.isReady()) {
+            writeJournal(parts, pipeline);
+        }
+        reporter.orElseThrow().advance(progress, false);
+        if (handingOver
+                && handOverIndex.isEmpty()
+                && barrier.isReady()
+                && context.dependencies.fence().isDrained()) {
+            barrier.await(
+                    "confirm the leadership",
+                    context.confirmLeadership(),
+                    index -> handOverIndex = OptionalLong.of(index));
+        }
+    }
+
+    /** Starts the most urgent request to the journal. Chunks come late, because under load there always are some. */
+    private void writeJournal(OpenJournal parts, ChunkPipeline pipeline) {
+        JournalWriter writer = parts.writer;
+        ProgressReporter report = reporter.orElseThrow();
+        Optional<ReplaceClusterSettings> users =
+                context.dependencies.state().settings().current();
+        Optional<CheckpointUpload> checkpoint = parts.checkpoints.committable(progress.archivedIndex());
+        OptionalLong cutoffMillis = parts.maintenance.takeExpiryCutoff();
+        List<ChunkRef> uploaded = pipeline.committable();
+        if (cutoffMillis.isPresent()) {
+            commit("expire old objects", () -> writer.commitExpiry(cutoffMillis.getAsLong(), context.millis()), () -> {
+                parts.maintenance.expiryCommitted(cutoffMillis.getAsLong());
+                report.changed();
+            });
+        } else if (users.isPresent() && !users.equals(archivedUsers)) {
+            long index = context.applied().index();
+            commit(
+                    "store the users",
+                    () -> writer.commitUsers(index, users.get().encode(), context.millis()),
+                    () -> archivedUsers = users);
+        } else if (checkpoint.isPresent()) {
+            // One attempt, so that a checkpoint that cannot be committed does not hold up the chunks.
+            parts.checkpoints.finished();
+            commit("commit a checkpoint", () -> writer.commitCheckpoint(checkpoint.get(), context.millis()), () -> {
+                parts.maintenance.requestExpiry();
+                report.changed();
+            });
+        } else if (!uploaded.isEmpty()) {
+            commit("commit log entries", () -> writer.commitChunks(uploaded, context.millis()), () -> {
+                if (pipeline.committed(uploaded.size())) {
+                    report.changed();
+                }
+            });
+        } else if (pipeline.isAtGap()) {
+            commit("record a gap", () -> writer.commitGap(context.trimPosition(), context.millis()), () -> {
+                restartChunks();
+                report.changed();
+            });
+        } else if (context.hasPassed(journalNanos, context.environment.config().interval())) {
+            // An idle broker group must find a seal too.
+            long number = progress.recordNumber();
+            commit(
+                    "read the journal",
+                    () -> writer.refresh().number() == number ? CommitResult.COMMITTED : CommitResult.CONFLICT,
+                    () -> {});
+        }
+    }
+
+    /** @param done runs unless the journal turns out to have a record that this session has not checked */
+    private void commit(String what, Callable<CommitResult> request, Runnable done) {
+        JournalWriter writer = open.orElseThrow().writer;
+        long number = progress.recordNumber();
+        journalNanos = context.nanos();
+        journal.run(
+                what,
+                () -> {
+                    try {
+                        // A request that failed may still have read a newer head.
+                        return Optional.of(writer.head().number() == number ? request.call() : CommitResult.CONFLICT);
+                    } catch (ExpiredTimelineException e) {
+                        return Optional.<CommitResult>empty();
+                    }
+                },
+                result -> {
+                    if (result.isEmpty()) {
+                        sealed();
+                    } else if (result.get() == CommitResult.CONFLICT || result.get() == CommitResult.SEALED) {
+                        phase = Phase.CHECKING;
+                    } else {
+                        accept(writer.head());
+                        done.run();
+                    }
+                });
+    }
+
+    private void verified(String damage) {
+        progress = progress.verifiedAt(context.millis(), damage);
+        reporter.orElseThrow().changed();
+    }
+
+    private BackupStatus currentStatus() {
+        Optional<String> problem = Stream.of(
+                        divergence,
+                        starter.problem(),
+                        journal.problem(),
+                        chunks.flatMap(ChunkPipeline::problem),
+                        open.flatMap(parts -> parts.checkpoints.problem().or(parts.maintenance::problem)))
+                .flatMap(Optional::stream)
+                .findFirst();
+        boolean handedOver = handOverIndex.isPresent()
+                && progress.archivedIndex() >= handOverIndex.getAsLong()
+                && accepted.filter(head -> head.isRestorable(head.last().index()))
+                        .isPresent();
+        Optional<ChunkPipeline> working = chunks.filter(any -> phase != Phase.DIVERGED);
+        return new BackupStatus(
+                progress,
+                working.map(ChunkPipeline::pendingSinceMillis)
+                        .orElse(progress.archivedMillis() == 0 ? initial.sinceMillis() : progress.archivedMillis()),
+                working.map(ChunkPipeline::pendingBytes)
+                        .orElseGet(() -> ChunkPipeline.estimateBytesAfter(
+                                context.dependencies.raft().status(), progress.archivedIndex())),
+                problem,
+                phase == Phase.DIVERGED,
+                handedOver);
+    }
+}

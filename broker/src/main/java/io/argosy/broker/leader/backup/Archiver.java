@@ -1,0 +1,227 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.broker.leader.backup.SessionContext.AppliedEnd;
+import io.argosy.broker.leader.core.BackupFence;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.timer.ScheduledTaskThread;
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.backup.BackupState;
+import io.argosy.proto.v1.BackupInfo;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftNode;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the backup while it is on and this replica leads, and reports its status on every replica. While backup is off,
+ * it schedules nothing. Public methods are callable from any thread.
+ */
+public final class Archiver implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(Archiver.class);
+
+    /** How often a session looks for new entries and for tasks that are due. */
+    private static final long TICK_MILLIS = 100;
+
+    /**
+     * The components that the backup uses.
+     *
+     * @param retentionWaits whether retention would delete entries now if they were in the backup
+     * @param clockChecked whether this replica's clock has been compared with the other replicas' clocks
+     */
+    public record Dependencies(
+            RaftNode raft,
+            MessageLog log,
+            ReplicatedState state,
+            CommandProposer proposer,
+            LeadershipView leadership,
+            BackupFence fence,
+            BooleanSupplier retentionWaits,
+            BackupEnvironment environment,
+            InstantSource clock,
+            BooleanSupplier clockChecked,
+            LongSupplier nanoClock) {}
+
+    /**
+     * The conditions under which a session is valid.
+     *
+     * @param generation counts the changes of the backup's mode and timeline
+     */
+    private record SessionKey(long term, long generation) {}
+
+    private record Running(SessionKey key, ArchiveSession session) {}
+
+    /** The replicated state, and the generation that it belongs to. */
+    private record Observed(BackupState state, long generation) {}
+
+    private final Dependencies dependencies;
+    private final ScheduledTaskThread loop;
+    private final AtomicLong errors = new AtomicLong();
+
+    // The applier thread writes these two fields.
+    private volatile AppliedEnd applied = new AppliedEnd(0, 0);
+    private volatile Observed observed;
+
+    // The event loop writes these two fields.
+    private volatile Optional<Running> running = Optional.empty();
+    private boolean tickScheduled;
+
+    /** Creates the archiver. Call this before the Raft node starts. */
+    public Archiver(Dependencies dependencies, ScheduledTaskThread loop) {
+        this.dependencies = dependencies;
+        this.loop = loop;
+        this.observed = new Observed(dependencies.state.backup().current(), 0);
+        dependencies.state.machine().onApplied(this::entriesApplied);
+        dependencies.state.backup().onChange(this::stateChanged);
+        dependencies.leadership.onChange(this::wake);
+    }
+
+    /** Deletes the local checkpoints that an earlier process left behind. Call this before an archiver is created. */
+    public static void deleteLeftovers(BackupEnvironment environment) {
+        CheckpointUploader.delete(environment.checkpointDirectory());
+    }
+
+    private void entriesApplied(List<LogEntry> entries) {
+        long bytes = applied.bytes();
+        for (LogEntry entry : entries) {
+            bytes += entry.frameBytes();
+        }
+        applied = new AppliedEnd(entries.get(entries.size() - 1).index(), bytes);
+    }
+
+    private void stateChanged() {
+        Observed before = observed;
+        BackupState now = dependencies.state.backup().current();
+        boolean same = now.mode() == before.state.mode()
+                && now.timeline().equals(before.state.timeline())
+                && now.sinceMillis() == before.state.sinceMillis();
+        observed = new Observed(now, before.generation + (same ? 0 : 1));
+        if (dependencies.leadership.view().self()) {
+            logChange(before.state, now);
+        }
+        if (!same) {
+            wake();
+        }
+    }
+
+    private static void logChange(BackupState before, BackupState now) {
+        if (now.mode() != before.mode()) {
+            log.info("the backup mode has changed mode={}", now.mode());
+        }
+        if (now.gapsTotal() > before.gapsTotal() && !now.gaps().isEmpty()) {
+            BackupState.Gap gap = now.gaps().get(now.gaps().size() - 1);
+            log.error(
+                    "the backup has a gap: the log was nearly full, so entries were deleted before they were in the"
+                            + " backup. Run 'argosy backup status' to see why it is behind firstIndex={} lastIndex={}",
+                    gap.firstIndex(),
+                    gap.lastIndex());
+        }
+    }
+
+    private Optional<SessionKey> wanted(Observed now) {
+        LeadershipView.View view = dependencies.leadership.view();
+        return view.self() && now.state.mode().isArchiving()
+                ? Optional.of(new SessionKey(view.term(), now.generation))
+                : Optional.empty();
+    }
+
+    private void wake() {
+        // A running session notices the change at its next tick in any case.
+        if (wanted(observed).isPresent() || running.isPresent()) {
+            post(() -> {});
+        }
+    }
+
+    private void post(Runnable action) {
+        loop.execute(() -> step(action));
+    }
+
+    private void step(Runnable action) {
+        try {
+            replaceSessionIfOutdated();
+            action.run();
+            running.ifPresent(current -> current.session.advance());
+        } catch (RuntimeException e) {
+            // The journal and the replicated state are all that a new session needs, so the broker can keep serving.
+            errors.incrementAndGet();
+            log.error("the backup failed unexpectedly, and starts again from its journal", e);
+            endSession();
+        }
+        if (!tickScheduled && (running.isPresent() || wanted(observed).isPresent())) {
+            tickScheduled = true;
+            var unused = loop.after(TICK_MILLIS, () -> {
+                tickScheduled = false;
+                step(() -> {});
+            });
+        }
+    }
+
+    private void replaceSessionIfOutdated() {
+        Observed now = observed;
+        Optional<SessionKey> wanted = wanted(now);
+        if (!wanted.equals(running.map(Running::key))) {
+            endSession();
+            running = wanted.map(key -> new Running(
+                    key,
+                    new ArchiveSession(new SessionContext(dependencies, new SessionOwner(), key.term), now.state)));
+        }
+    }
+
+    private void endSession() {
+        Optional<Running> ended = running;
+        running = Optional.empty();
+        ended.ifPresent(each -> each.session.close());
+    }
+
+    private final class SessionOwner implements SessionContext.Owner {
+        @Override
+        public AppliedEnd applied() {
+            return applied;
+        }
+
+        @Override
+        public void post(Runnable action) {
+            Archiver.this.post(action);
+        }
+
+        @Override
+        public void countError() {
+            errors.incrementAndGet();
+        }
+    }
+
+    /** Returns the status of the backup. Only the leader knows the lag and the problems with the store. */
+    public BackupInfo status() {
+        Observed now = observed;
+        Optional<SessionKey> wanted = wanted(now);
+        return BackupStatus.describe(
+                now.state,
+                running.filter(current -> wanted.equals(Optional.of(current.key)))
+                        .map(current -> current.session.status()),
+                dependencies.environment.config(),
+                dependencies.clock.millis());
+    }
+
+    /** Returns the number of failed backup tasks since this process started. */
+    public long errors() {
+        return errors.get();
+    }
+
+    /** Returns the check of the store that precedes enabling the backup. */
+    public StoreProbe probe() {
+        return new StoreProbe(dependencies.environment);
+    }
+
+    @Override
+    public void close() {
+        loop.close();
+    }
+}

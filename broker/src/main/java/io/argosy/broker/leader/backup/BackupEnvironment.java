@@ -1,0 +1,47 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.archive.Archive;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The store, files, threads and randomness that the backup uses. A server and the simulator provide different ones.
+ *
+ * @param checkpointDirectory a local directory for checkpoints during their upload; the backup may delete its contents
+ * @param io runs tasks that block on the store or the disk; it needs {@link #IO_THREADS} threads for full speed
+ * @param recoveryEpoch the number of forced recoveries of the broker group
+ * @param ids supplies random IDs
+ */
+public record BackupEnvironment(
+        BackupConfig config,
+        ArchiveOpener archive,
+        Snapshotter snapshots,
+        Path checkpointDirectory,
+        Executor io,
+        LongSupplier recoveryEpoch,
+        Supplier<UUID> ids) {
+
+    /** The parallel uploads, and one thread each for the log, the journal, and checkpoints or maintenance. */
+    public static final int IO_THREADS = ChunkPipeline.UPLOADS_MAX + 3;
+
+    /** Opens the broker group's archive. May block. */
+    @FunctionalInterface
+    public interface ArchiveOpener {
+        /** @throws IOException if the store is not configured or the key file is unusable; the message says which */
+        Archive open() throws IOException;
+    }
+
+    /** Writes a snapshot of the replicated state. Blocks on the disk. */
+    @FunctionalInterface
+    public interface Snapshotter {
+        /**
+         * @param directory must not exist yet
+         * @return the applied index of the snapshot
+         */
+        long snapshot(Path directory) throws IOException;
+    }
+}

@@ -1,0 +1,86 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.command.BackupProgress;
+import io.argosy.proto.v1.BackupGap;
+import io.argosy.proto.v1.BackupInfo;
+import io.argosy.proto.v1.BackupInfo.State;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * What the leader knows about the backup beyond the replicated state.
+ *
+ * @param progress the contents of the journal, which may be ahead of the replicated progress
+ * @param pendingSinceMillis when the oldest entry that is not in the journal was committed; 0 if there is none
+ * @param problem why the backup makes no progress
+ * @param handedOver whether a hand-over is complete
+ */
+record BackupStatus(
+        BackupProgress progress,
+        long pendingSinceMillis,
+        long pendingBytes,
+        Optional<String> problem,
+        boolean diverged,
+        boolean handedOver) {
+
+    /** How long a gap is a health issue after the backup has become restorable again. */
+    private static final Duration GAP_REPORTED_FOR = Duration.ofDays(1);
+
+    /** @param leader empty on a follower */
+    static BackupInfo describe(BackupState state, Optional<BackupStatus> leader, BackupConfig config, long nowMillis) {
+        BackupStatus own =
+                leader.orElseGet(() -> new BackupStatus(state.progress(), 0, 0, Optional.empty(), false, false));
+        BackupProgress progress = own.progress;
+        // The time of a checkpoint is that of its last entry, which is up to a heartbeat old in an idle broker group.
+        long overdueMillis = config.checkpointInterval()
+                .multipliedBy(3)
+                .plus(ProgressReporter.HEARTBEAT)
+                .toMillis();
+        BackupInfo.Builder info = BackupInfo.newBuilder()
+                .setState(own.state(state))
+                .setUrl(config.url().orElse(""))
+                .setEncrypted(config.keyFile().isPresent())
+                .setWindowMillis(state.window().toMillis())
+                .setTimeline(state.timeline().map(each -> each.id().toString()).orElse(""))
+                .setArchivedIndex(progress.archivedIndex())
+                .setArchivedMillis(progress.archivedMillis())
+                .setLagMillis(own.pendingSinceMillis == 0 ? 0 : Math.max(0, nowMillis - own.pendingSinceMillis))
+                .setLagBytes(own.pendingBytes)
+                .setRestorableFromMillis(progress.restorableFromMillis())
+                .setCheckpointMillis(progress.checkpointMillis())
+                .setCheckpointOverdue(state.mode().isArchiving()
+                        && nowMillis - Math.max(progress.checkpointMillis(), state.sinceMillis()) > overdueMillis)
+                .setSizeBytes(progress.sizeBytes())
+                .setProblem(own.problem.orElse(""))
+                .setVerifiedMillis(progress.verifiedMillis())
+                .setDamage(progress.damage())
+                .setNowMillis(nowMillis);
+        for (BackupState.Gap gap : state.gaps()) {
+            info.addGaps(BackupGap.newBuilder()
+                    .setFirstIndex(gap.firstIndex())
+                    .setLastIndex(gap.lastIndex())
+                    .setFromMillis(gap.fromMillis())
+                    .setUntilMillis(gap.untilMillis())
+                    .setDeletedMillis(gap.deletedMillis())
+                    .setRecent(gap.isOpen() || nowMillis - gap.untilMillis() < GAP_REPORTED_FOR.toMillis()));
+        }
+        return info.build();
+    }
+
+    private State state(BackupState state) {
+        return switch (state.mode()) {
+            case OFF -> State.OFF;
+            case TAKEN_OVER -> State.TAKEN_OVER;
+            case HANDING_OVER -> handedOver ? State.HANDED_OVER : State.HANDING_OVER;
+            case ON -> {
+                if (problem.isPresent()) {
+                    yield diverged ? State.DIVERGED : State.FAILING;
+                }
+                boolean restorable =
+                        progress.checkpointIndex() > 0 && state.gaps().stream().noneMatch(BackupState.Gap::isOpen);
+                yield restorable ? State.ARCHIVING : State.STARTING;
+            }
+        };
+    }
+}

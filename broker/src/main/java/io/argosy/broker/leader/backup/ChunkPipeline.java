@@ -1,0 +1,215 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.archive.ArchivedEntry;
+import io.argosy.archive.ChunkBuilder;
+import io.argosy.archive.ChunkRef;
+import io.argosy.archive.JournalWriter;
+import io.argosy.archive.LogPosition;
+import io.argosy.broker.leader.backup.SessionContext.AppliedEnd;
+import io.argosy.broker.state.command.Command;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.RaftStatus;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Reads applied entries into chunks, one chunk after another, and uploads the chunks in parallel. The session commits
+ * them in order. At most {@link #UPLOADS_MAX} chunks are in memory; all other entries wait in the log.
+ */
+final class ChunkPipeline {
+
+    static final int UPLOADS_MAX = 4;
+
+    /** The number of chunks that may be read ahead of the journal. An uploaded chunk needs almost no memory. */
+    private static final int UNCOMMITTED_MAX = 32;
+
+    /** The size of unread entries at which a chunk is read before {@code backup.interval} has passed. */
+    private static final long CHUNK_BYTES = 8 << 20;
+
+    private static final int READ_BYTES = 256 << 10;
+
+    /**
+     * The entries of one chunk.
+     *
+     * @param logBytes their size in the log
+     * @param onlyProgress whether all of them are BACKUP_PROGRESS commands
+     */
+    private record Contents(ChunkBuilder entries, long logBytes, boolean onlyProgress) {}
+
+    /** A chunk that is not in the journal yet. It has entries until its upload succeeds, and a reference afterwards. */
+    private final class Chunk {
+        final TaskSlot upload = new TaskSlot(context);
+        final long sinceMillis = unreadSinceMillis;
+        final long logBytes;
+        final boolean onlyProgress;
+        Optional<ChunkBuilder> entries;
+        Optional<ChunkRef> stored = Optional.empty();
+
+        Chunk(Contents contents) {
+            logBytes = contents.logBytes;
+            onlyProgress = contents.onlyProgress;
+            entries = Optional.of(contents.entries);
+        }
+    }
+
+    private final SessionContext context;
+    private final JournalWriter writer;
+    private final TaskSlot reader;
+    private final Deque<Chunk> chunks = new ArrayDeque<>();
+
+    private LogPosition lastRead;
+    private long lastReadNanos;
+
+    /** The value of {@link AppliedEnd#bytes} at {@link #lastRead}; an estimate until a read reaches the applied end. */
+    private long readBytes;
+
+    /** When the oldest unread entry was committed, or slightly earlier; 0 if there is none. */
+    private long unreadSinceMillis;
+
+    /** Whether the journal ended far behind the log when this pipeline started, and no read has caught up since. */
+    private boolean catchingUp = true;
+
+    /** @param last the last entry in the journal */
+    ChunkPipeline(SessionContext context, JournalWriter writer, LogPosition last) {
+        this.context = context;
+        this.writer = writer;
+        this.reader = new TaskSlot(context);
+        this.lastRead = last;
+        this.readBytes = context.applied().bytes()
+                - estimateBytesAfter(context.dependencies.raft().status(), last.index());
+        this.unreadSinceMillis = last.index() < context.applied().index() ? last.timeMillis() : 0;
+    }
+
+    /** Estimates the size of the applied entries after an index from the average size of an entry. */
+    static long estimateBytesAfter(RaftStatus status, long index) {
+        long entries = Math.max(0, status.appliedIndex() - Math.max(index, status.firstIndex() - 1));
+        return (long)
+                ((double) status.logBytes() * entries / Math.max(1, status.lastIndex() - status.firstIndex() + 1));
+    }
+
+    /** @param urgent whether to upload new entries without waiting for {@code backup.interval} */
+    void advance(boolean urgent) {
+        for (Chunk chunk : chunks) {
+            if (chunk.entries.isPresent() && chunk.upload.isReady()) {
+                ChunkBuilder entries = chunk.entries.get();
+                chunk.upload.run("upload log entries", () -> writer.upload(entries, context.term), stored -> {
+                    chunk.entries = Optional.empty();
+                    chunk.stored = Optional.of(stored);
+                });
+            }
+        }
+        AppliedEnd end = context.applied();
+        if (end.index() <= lastRead.index()) {
+            return;
+        }
+        if (unreadSinceMillis == 0) {
+            unreadSinceMillis = context.millis();
+        }
+        boolean due = urgent
+                || catchingUp
+                || end.bytes() - readBytes >= CHUNK_BYTES
+                || context.hasPassed(lastReadNanos, context.environment.config().interval());
+        boolean hasRoom = chunks.size() < UNCOMMITTED_MAX
+                && chunks.stream().filter(chunk -> chunk.entries.isPresent()).count() < UPLOADS_MAX;
+        if (due && hasRoom && !isBehindTrim() && reader.isReady() && context.mayUpload()) {
+            read(end);
+        }
+    }
+
+    private void read(AppliedEnd end) {
+        LogPosition previous = lastRead;
+        long startMillis = context.millis();
+        lastReadNanos = context.nanos();
+        reader.run("read log entry " + (previous.index() + 1), () -> readChunk(previous, end.index()), contents -> {
+            chunks.add(new Chunk(contents));
+            context.chargeUpload(contents.logBytes);
+            lastRead = contents.entries.last();
+            if (lastRead.index() < end.index()) {
+                readBytes += contents.logBytes;
+                unreadSinceMillis = lastRead.timeMillis();
+            } else {
+                catchingUp = false;
+                readBytes = end.bytes();
+                unreadSinceMillis = context.applied().index() > end.index() ? startMillis : 0;
+            }
+        });
+    }
+
+    /** Runs on the I/O executor. */
+    private Contents readChunk(LogPosition previous, long lastIndex) {
+        ChunkBuilder chunk = new ChunkBuilder(previous);
+        long logBytes = 0;
+        boolean onlyProgress = true;
+        long next = previous.index() + 1;
+        while (next <= lastIndex && !chunk.isFull()) {
+            for (LogEntry entry : context.dependencies.log().readBlocking(next, READ_BYTES)) {
+                if (next > lastIndex || chunk.isFull()) {
+                    break;
+                }
+                boolean command = entry.type() == EntryType.COMMAND;
+                chunk.add(new ArchivedEntry(
+                        entry.index(),
+                        entry.term(),
+                        entry.type().code(),
+                        command ? Command.timestampMillisOf(entry.payload()) : 0,
+                        entry.payloadCrc(),
+                        entry.payload()));
+                logBytes += entry.frameBytes();
+                onlyProgress =
+                        onlyProgress && command && Command.kindOf(entry.payload()) == Command.Kind.BACKUP_PROGRESS;
+                next++;
+            }
+        }
+        return new Contents(chunk, logBytes, onlyProgress);
+    }
+
+    private boolean isBehindTrim() {
+        return lastRead.index() < context.trimIndex();
+    }
+
+    /** Returns whether retention has deleted the next entry, and everything before it is in the journal. */
+    boolean isAtGap() {
+        return isBehindTrim() && chunks.isEmpty() && !reader.isRunning();
+    }
+
+    /** Returns the uploaded chunks that directly follow the end of the journal. */
+    List<ChunkRef> committable() {
+        return chunks.stream()
+                .takeWhile(chunk -> chunk.stored.isPresent())
+                .map(chunk -> chunk.stored.orElseThrow())
+                .toList();
+    }
+
+    /**
+     * Forgets the first chunks, which are now in the journal.
+     *
+     * @return whether they contain anything but reports of the backup's own progress
+     */
+    boolean committed(int count) {
+        boolean onlyProgress = true;
+        for (int i = 0; i < count; i++) {
+            onlyProgress &= chunks.removeFirst().onlyProgress;
+        }
+        return !onlyProgress;
+    }
+
+    /** Returns when the oldest entry that is not in the journal was committed; 0 if there is none. */
+    long pendingSinceMillis() {
+        return chunks.isEmpty() ? unreadSinceMillis : chunks.getFirst().sinceMillis;
+    }
+
+    long pendingBytes() {
+        return Math.max(0, context.applied().bytes() - readBytes)
+                + chunks.stream().mapToLong(chunk -> chunk.logBytes).sum();
+    }
+
+    Optional<String> problem() {
+        return Stream.concat(chunks.stream().map(chunk -> chunk.upload), Stream.of(reader))
+                .flatMap(slot -> slot.problem().stream())
+                .findFirst();
+    }
+}

@@ -1,0 +1,153 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.archive.LogPosition;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.command.Command;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What the parts of one {@link ArchiveSession} share. Methods run on the backup's event loop unless noted. */
+final class SessionContext {
+
+    private static final Logger log = LoggerFactory.getLogger(SessionContext.class);
+
+    private static final long WARNING_INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
+
+    /**
+     * The end of the applied log.
+     *
+     * @param bytes the size of all entries that this process has applied
+     */
+    record AppliedEnd(long index, long bytes) {}
+
+    /** The {@link Archiver}, as a session sees it. */
+    interface Owner {
+        AppliedEnd applied();
+
+        /** Runs the action on the event loop, and then lets the session continue. Callable from any thread. */
+        void post(Runnable action);
+
+        void countError();
+    }
+
+    final Archiver.Dependencies dependencies;
+    final BackupEnvironment environment;
+    final long term;
+
+    private final Owner owner;
+    private volatile boolean closed;
+    private long nextWarningNanos;
+    private long nextUploadNanos;
+
+    SessionContext(Archiver.Dependencies dependencies, Owner owner, long term) {
+        this.dependencies = dependencies;
+        this.environment = dependencies.environment();
+        this.owner = owner;
+        this.term = term;
+        this.nextWarningNanos = nanos();
+        this.nextUploadNanos = nanos();
+    }
+
+    /** Callable from any thread. */
+    long nanos() {
+        return dependencies.nanoClock().getAsLong();
+    }
+
+    /** Callable from any thread. */
+    long millis() {
+        return dependencies.clock().millis();
+    }
+
+    boolean hasPassed(long sinceNanos, Duration time) {
+        return nanos() - sinceNanos >= time.toNanos();
+    }
+
+    /** Callable from any thread. */
+    BackupState state() {
+        return dependencies.state().backup().current();
+    }
+
+    /** Callable from any thread. */
+    long trimIndex() {
+        return dependencies.state().queues().trimIndex();
+    }
+
+    AppliedEnd applied() {
+        return owner.applied();
+    }
+
+    /** Returns the position after which the log has all entries that a restore needs. Callable from any thread. */
+    LogPosition trimPosition() {
+        long index = trimIndex();
+        return new LogPosition(
+                index,
+                dependencies.log().termAt(index),
+                dependencies.state().machine().entryTimeMillis(),
+                0);
+    }
+
+    /** Returns a future of the applied index, which fails unless a quorum confirms that this replica leads. */
+    CompletableFuture<Long> confirmLeadership() {
+        return dependencies.proposer().confirm();
+    }
+
+    /** Proposes a backup command. The future fails unless the command was applied. */
+    CompletableFuture<BackupState> propose(Command command) {
+        CompletableFuture<BackupState> applied = new CompletableFuture<>();
+        dependencies.proposer().propose(command, BackupState.class, outcome -> {
+            if (outcome instanceof Outcome.Done<BackupState> done) {
+                applied.complete(done.result());
+            } else {
+                applied.completeExceptionally(new IOException(
+                        outcome instanceof Outcome.Busy<BackupState> busy ? busy.reason() : "the leader has changed"));
+            }
+        });
+        return applied;
+    }
+
+    /** Returns whether {@code backup.bytesPerSecond} allows another upload now. */
+    boolean mayUpload() {
+        return nanos() - nextUploadNanos >= 0;
+    }
+
+    void chargeUpload(long bytes) {
+        long rate = environment.config().bytesPerSecond();
+        if (rate > 0) {
+            // Unused time counts for up to a second, so that the polling interval does not lower the rate.
+            long earliestNanos = nanos() - Duration.ofSeconds(1).toNanos();
+            long fromNanos = nextUploadNanos - earliestNanos < 0 ? earliestNanos : nextUploadNanos;
+            nextUploadNanos = fromNanos + (long) (1e9 * bytes / rate);
+        }
+    }
+
+    /** Runs the action on the event loop unless the session has ended by then. Callable from any thread. */
+    void post(Runnable action) {
+        owner.post(() -> {
+            if (!closed) {
+                action.run();
+            }
+        });
+    }
+
+    void failed(String problem, Throwable cause) {
+        owner.countError();
+        if (nanos() - nextWarningNanos >= 0) {
+            nextWarningNanos = nanos() + WARNING_INTERVAL_NANOS;
+            log.warn("backup: {}; retrying", problem);
+            log.debug("the cause of the backup failure", cause);
+        }
+    }
+
+    /** Callable from any thread. */
+    boolean isClosed() {
+        return closed;
+    }
+
+    void close() {
+        closed = true;
+    }
+}

@@ -1,0 +1,85 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.Timeline;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Checks that all replicas use the same store and the same key, that each can create and delete objects, and that the
+ * store rejects a second create of an object. The futures return a problem if there is one, and never fail.
+ */
+public final class StoreProbe {
+
+    private final BackupEnvironment environment;
+
+    StoreProbe(BackupEnvironment environment) {
+        this.environment = environment;
+    }
+
+    /**
+     * Writes a probe object, lets the other replicas look for it, and deletes it.
+     *
+     * @param onlyWriter if present, an open timeline of a broker group with another UUID is a problem
+     * @param others asks the other replicas to {@link #follow} with the ID of the probe
+     */
+    public CompletableFuture<Optional<String>> lead(
+            Optional<UUID> onlyWriter, Function<UUID, CompletableFuture<Optional<String>>> others) {
+        UUID probe = environment.ids().get();
+        return attempt(() -> {
+                    Archive archive = environment.archive().open();
+                    archive.writeProbe(probe);
+                    return onlyWriter.isPresent() ? otherWriter(archive, onlyWriter.get()) : Optional.empty();
+                })
+                .thenCompose(own -> own.isPresent() ? CompletableFuture.completedFuture(own) : others.apply(probe))
+                .thenCompose(problem -> attempt(() -> {
+                            environment.archive().open().deleteProbe(probe);
+                            return Optional.empty();
+                        })
+                        .thenApply(deletion -> problem.or(() -> deletion)));
+    }
+
+    private static Optional<String> otherWriter(Archive archive, UUID groupUuid) throws IOException {
+        return archive.timelines().stream()
+                .map(Timeline::head)
+                .filter(head ->
+                        head.seal().isEmpty() && !head.owner().groupUuid().equals(groupUuid))
+                .map(JournalHead::timeline)
+                .findFirst()
+                .map(id -> "it holds the backup of another cluster's broker group with the same name (timeline " + id
+                        + "). Give this cluster its own backup.url");
+    }
+
+    /** Checks this replica's access to the store, and looks for the leader's probe. */
+    public CompletableFuture<Optional<String>> follow(UUID leaderProbe) {
+        return attempt(() -> {
+            Archive archive = environment.archive().open();
+            if (!archive.hasProbe(leaderProbe)) {
+                return Optional.of("the object that the leader wrote is not in "
+                        + environment.config().url().orElse("its store")
+                        + ". All replicas need the same bucket, or the same shared directory");
+            }
+            UUID own = environment.ids().get();
+            archive.writeProbe(own);
+            archive.deleteProbe(own);
+            return Optional.empty();
+        });
+    }
+
+    private CompletableFuture<Optional<String>> attempt(Callable<Optional<String>> check) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return check.call();
+                    } catch (Exception e) {
+                        return Optional.of(TaskSlot.describe(e));
+                    }
+                },
+                environment.io());
+    }
+}

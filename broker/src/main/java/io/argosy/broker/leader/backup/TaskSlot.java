@@ -1,0 +1,90 @@
+package io.argosy.broker.leader.backup;
+
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+
+/**
+ * Runs one asynchronous task of a session at a time, and delivers its result on the event loop. After a failure, the
+ * slot is not ready for a growing pause. Its owner then decides anew what to run, which is normally the same task.
+ */
+final class TaskSlot {
+
+    private static final Duration PAUSE_MIN = Duration.ofMillis(200);
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
+
+    private final SessionContext context;
+    private boolean running;
+    private Optional<String> problem = Optional.empty();
+    private long pauseNanos;
+    private long failedNanos;
+
+    TaskSlot(SessionContext context) {
+        this.context = context;
+    }
+
+    boolean isReady() {
+        return !running && (problem.isEmpty() || context.nanos() - failedNanos >= pauseNanos);
+    }
+
+    boolean isRunning() {
+        return running;
+    }
+
+    /** Returns why the last task failed; empty if it succeeded. */
+    Optional<String> problem() {
+        return problem;
+    }
+
+    /**
+     * Runs blocking work on the I/O executor.
+     *
+     * @param what completes "cannot ..." in the description of a failure
+     */
+    <T> void run(String what, Callable<T> work, Consumer<T> done) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        await(what, result, done);
+        context.environment.io().execute(() -> {
+            if (context.isClosed()) {
+                return;
+            }
+            try {
+                result.complete(work.call());
+            } catch (Exception | OutOfMemoryError | LinkageError e) {
+                result.completeExceptionally(e);
+            }
+        });
+    }
+
+    /** Occupies the slot until the future completes. */
+    <T> void await(String what, CompletableFuture<T> future, Consumer<T> done) {
+        running = true;
+        var unused = future.whenComplete((result, failure) -> context.post(() -> {
+            running = false;
+            if (failure == null) {
+                problem = Optional.empty();
+                done.accept(result);
+                return;
+            }
+            pauseNanos = problem.isEmpty() ? PAUSE_MIN.toNanos() : Math.min(2 * pauseNanos, PAUSE_MAX.toNanos());
+            failedNanos = context.nanos();
+            problem = Optional.of("cannot " + what + ": " + describe(failure));
+            context.failed(problem.get(), failure);
+        }));
+    }
+
+    /** Returns the text of a failure, with its type if the message alone would be unclear. */
+    static String describe(Throwable failure) {
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        String message = cause.getMessage();
+        return message != null && cause instanceof IOException && !(cause instanceof FileSystemException)
+                ? message
+                : cause.getClass().getSimpleName() + (message == null ? "" : ": " + message);
+    }
+}

@@ -1,0 +1,131 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveException;
+import io.argosy.archive.ExpiredTimelineException;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.Seal;
+import io.argosy.archive.Timeline;
+import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.backup.BackupState.Fork;
+import io.argosy.broker.state.command.BackupTimeline;
+import io.argosy.broker.state.command.BeginBackupTimeline;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replicates a new timeline after backup was enabled or reset, after a take-over, and after a forced recovery. It first
+ * seals the broker group's earlier timelines, so that a restore finds only one open timeline.
+ */
+final class TimelineStarter {
+
+    private static final Logger log = LoggerFactory.getLogger(TimelineStarter.class);
+
+    private final SessionContext context;
+    private final BackupState state;
+    private final Runnable takenOver;
+    private final TaskSlot slot;
+    private final UUID groupUuid;
+    private final long recoveryEpoch;
+
+    /** @param takenOver runs if another cluster has taken over the timeline that a recovery was to continue */
+    TimelineStarter(SessionContext context, BackupState state, Runnable takenOver) {
+        this.context = context;
+        this.state = state;
+        this.takenOver = takenOver;
+        this.slot = new TaskSlot(context);
+        this.groupUuid = context.dependencies.raft().status().groupUuid().orElseThrow();
+        this.recoveryEpoch = context.environment.recoveryEpoch().getAsLong();
+    }
+
+    boolean isOwn(BackupTimeline timeline) {
+        return timeline.groupUuid().equals(groupUuid) && timeline.recoveryEpoch() == recoveryEpoch;
+    }
+
+    void advance() {
+        if (!slot.isReady()) {
+            return;
+        }
+        // List first and confirm second: a timeline that a later leader has begun can then not be in the list.
+        slot.run(
+                "list the timelines",
+                this::openTimelines,
+                earlier -> slot.await("confirm the leadership", context.confirmLeadership(), index -> {
+                    if (context.state().timeline().equals(state.timeline())) {
+                        slot.run("seal the previous timeline", () -> sealAll(earlier), Runnable::run);
+                    }
+                }));
+    }
+
+    /** Returns this broker group's timelines that are not sealed. Runs on the I/O executor. */
+    private List<UUID> openTimelines() throws IOException {
+        Archive archive = context.environment.archive().open();
+        try {
+            return archive.timelines().stream()
+                    .map(Timeline::head)
+                    .filter(head ->
+                            head.seal().isEmpty() && head.owner().groupUuid().equals(groupUuid))
+                    .map(JournalHead::timeline)
+                    .toList();
+        } catch (ArchiveException e) {
+            // A reset must work although an earlier timeline is damaged.
+            log.warn("earlier backup timelines stay unsealed, because one is unreadable: {}", e.getMessage());
+            return List.of();
+        }
+    }
+
+    /** Runs on the I/O executor, and returns the next step for the event loop. */
+    private Runnable sealAll(List<UUID> earlier) throws IOException {
+        Archive archive = context.environment.archive().open();
+        boolean recovered = state.timeline().isPresent();
+        Seal seal = new Seal(recovered ? Seal.Reason.RECOVERY : Seal.Reason.RESET, groupUuid, context.millis());
+        for (UUID id : earlier) {
+            archive.seal(id, seal);
+        }
+        Optional<Fork> fork = state.nextFork().filter(Fork::usable);
+        Optional<JournalHead> parent;
+        try {
+            parent = fork.isEmpty()
+                    ? Optional.empty()
+                    : archive.timeline(fork.get().timeline()).map(Timeline::head);
+        } catch (ExpiredTimelineException e) {
+            return recovered ? takenOver : () -> begin(0);
+        }
+        if (recovered && parent.isPresent()) {
+            JournalHead head = parent.get();
+            if (head.seal()
+                    .filter(found -> !found.successorGroupUuid().equals(groupUuid))
+                    .filter(found -> head.owner().groupUuid().equals(groupUuid))
+                    .isPresent()) {
+                return takenOver;
+            }
+            log.warn(
+                    "the broker group was recovered, so its backup continues in a new timeline. The previous timeline"
+                            + " may hold entries that the recovery lost previous={} previousLastIndex={} forkIndex={}",
+                    head.timeline(),
+                    head.last().index(),
+                    fork.orElseThrow().index());
+        }
+        long inheritedIndex = parent.filter(head -> head.seal().isPresent()
+                        && head.isRestorable(fork.orElseThrow().index()))
+                .map(head -> fork.orElseThrow().index())
+                .orElse(0L);
+        return () -> begin(inheritedIndex);
+    }
+
+    private void begin(long inheritedIndex) {
+        BackupTimeline timeline = new BackupTimeline(context.environment.ids().get(), groupUuid, recoveryEpoch);
+        slot.await(
+                "replicate the new timeline",
+                context.propose(new BeginBackupTimeline(context.millis(), timeline, inheritedIndex)),
+                next -> {});
+    }
+
+    Optional<String> problem() {
+        return slot.problem();
+    }
+}

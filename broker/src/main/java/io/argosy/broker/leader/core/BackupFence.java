@@ -1,0 +1,106 @@
+package io.argosy.broker.leader.core;
+
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.Caller;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.state.backup.BackupState.Mode;
+import io.argosy.broker.state.command.Command;
+import io.argosy.wire.access.AccessPermission;
+import io.argosy.wire.access.AccessPermission.Action;
+import io.argosy.wire.access.AccessPermission.Resource;
+import io.argosy.wire.access.AuthenticationResult;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/**
+ * Rejects clients and commands while the broker group hands its backup over to a standby, and after a standby has taken
+ * it over (docs/adr/0054). Thread-safe.
+ *
+ * <p>A command that passed the fence just before it closed can still be committed and acknowledged. The fence counts
+ * such commands, so that a hand-over can wait for them before it determines the end of the log.
+ */
+public final class BackupFence {
+
+    /** The commands that pass a closed fence. None of them changes messages, topics or consumer progress. */
+    private static final Set<Command.Kind> EXEMPT = EnumSet.of(
+            Command.Kind.CONFIGURE_BACKUP,
+            Command.Kind.BACKUP_PROGRESS,
+            Command.Kind.BACKUP_TIMELINE,
+            Command.Kind.NOTE_CHANGE,
+            Command.Kind.RAISE_LEVEL);
+
+    private final String group;
+    private final Supplier<Mode> mode;
+    private final AtomicInteger inFlight = new AtomicInteger();
+
+    /** @param mode the replicated mode of the backup */
+    public BackupFence(String group, Supplier<Mode> mode) {
+        this.group = group;
+        this.mode = mode;
+    }
+
+    /** Counts a proposal as in flight until {@link #leave}, unless the fence is closed. Returns whether it did. */
+    boolean enter() {
+        // Count first and check second. A hand-over reads in the opposite order, so one of them sees the other.
+        inFlight.incrementAndGet();
+        if (mode.get().isFenced()) {
+            leave();
+            return false;
+        }
+        return true;
+    }
+
+    void leave() {
+        inFlight.decrementAndGet();
+    }
+
+    static boolean isExempt(Command.Kind kind) {
+        return EXEMPT.contains(kind);
+    }
+
+    /** Returns whether the fence is closed, and every proposal that passed it has its outcome. */
+    public boolean isDrained() {
+        return mode.get().isFenced() && inFlight.get() == 0;
+    }
+
+    /** Returns the error text for a rejected request. */
+    String reason() {
+        return "broker group " + group
+                + (mode.get() == Mode.TAKEN_OVER
+                        ? " no longer serves clients, because another cluster has taken over its backup"
+                        : " does not serve clients, because it is being handed over to another cluster")
+                + ": connect to that cluster";
+    }
+
+    /** Returns an authorizer that also rejects every use of a topic or consumer group while the fence is closed. */
+    public ResourceAuthorizer guard(ResourceAuthorizer access) {
+        return new ResourceAuthorizer() {
+            @Override
+            public boolean allows(Caller caller, Action action, Resource resource, String name) {
+                return access.allows(caller, action, resource, name);
+            }
+
+            @Override
+            public void require(Caller caller, Action action, Resource resource, String name) {
+                access.require(caller, action, resource, name);
+                if (mode.get().isFenced()) {
+                    throw new BrokerError(ErrorCode.FORBIDDEN, reason());
+                }
+            }
+
+            @Override
+            public Optional<BrokerError> reserve(
+                    Supplier<AuthenticationResult> identity, Resource resource, String name) {
+                return access.reserve(identity, resource, name);
+            }
+
+            @Override
+            public BrokerError denial(Caller caller, AccessPermission missing) {
+                return access.denial(caller, missing);
+            }
+        };
+    }
+}

@@ -1,0 +1,399 @@
+package io.argosy.broker.leader.backup;
+
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.InMemoryStore;
+import io.argosy.archive.InMemoryStore.Fault;
+import io.argosy.archive.InMemoryStore.FaultPolicy;
+import io.argosy.archive.InMemoryStore.Operation;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.Seal;
+import io.argosy.archive.Timeline;
+import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.proto.v1.BackupInfo.State;
+import io.argosy.raft.LogEntry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The cases of the archiver that the simulator does not reach: other writers, recoveries, limits and long times. */
+final class ArchiverTest {
+
+    private static final Duration SETTLE = ofSeconds(12);
+    private static final FaultPolicy DOWN = (operation, key) -> Fault.DROP_REQUEST;
+
+    @TempDir
+    private Path directory;
+
+    private final InMemoryStore store = new InMemoryStore();
+    private final Archive archive = new Archive(store.withFaults(FaultPolicy.NONE), ArchiveKeys.NONE, "g1");
+
+    private ArchivingReplica start(List<LogEntry> log, long recoveryEpoch) {
+        return new ArchivingReplica(store, BackupConfig.DEFAULT, directory, log, recoveryEpoch);
+    }
+
+    private static ArchivingReplica enable(ArchivingReplica replica) {
+        replica.configure(Action.ENABLE, ofDays(2));
+        replica.run(SETTLE);
+        assertThat(replica.status().getState())
+                .as(replica.status().getProblem())
+                .isEqualTo(State.ARCHIVING);
+        return replica;
+    }
+
+    private ArchivingReplica archiving() {
+        return enable(start(List.of(), 0));
+    }
+
+    private static void write(ArchivingReplica replica) {
+        replica.commit(replica.change(10));
+        replica.run(SETTLE);
+    }
+
+    private Timeline timelineOf(ArchivingReplica replica) throws IOException {
+        return archive.timeline(UUID.fromString(replica.status().getTimeline())).orElseThrow();
+    }
+
+    private void takeOver(ArchivingReplica replica) throws IOException {
+        archive.seal(timelineOf(replica).id(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
+    }
+
+    @Test
+    void schedulesNothingWhileBackupIsOff() {
+        ArchivingReplica replica = start(List.of(), 0);
+        assertThat(replica.hasScheduledTasks()).isFalse();
+
+        enable(replica).configure(Action.DISABLE, Duration.ZERO);
+        replica.run(SETTLE);
+
+        assertThat(replica.hasScheduledTasks()).isFalse();
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void idleGroupWritesOneJournalRecordAMinute() throws IOException {
+        ArchivingReplica replica = archiving();
+        long before = timelineOf(replica).head().number();
+
+        replica.run(ofMinutes(10));
+
+        assertThat(timelineOf(replica).head().number() - before).isBetween(9L, 10L);
+        assertThat(replica.status().getLagMillis()).isZero();
+    }
+
+    @Test
+    void lagGrowsWhileTheStoreIsDownAndEndsAfterwards() {
+        ArchivingReplica replica = archiving();
+        store.setFaults(DOWN);
+        replica.commit(replica.change(1_000));
+
+        replica.run(ofSeconds(40));
+        var failing = replica.status();
+        store.setFaults(FaultPolicy.NONE);
+        replica.run(SETTLE);
+
+        assertThat(failing.getState()).isEqualTo(State.FAILING);
+        assertThat(failing.getProblem()).contains("injected fault");
+        assertThat(failing.getLagMillis()).isBetween(39_800L, 40_000L);
+        assertThat(failing.getLagBytes()).isBetween(1_000L, 1_200L);
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
+        assertThat(replica.status().getLagBytes()).isZero();
+        assertThat(replica.archiver.errors()).isPositive();
+    }
+
+    @Test
+    void readsNoMoreChunksThanItMayHoldWhileUploadsFail() {
+        ArchivingReplica replica = archiving();
+        List<String> attempted = new ArrayList<>();
+        store.setFaults((operation, key) -> {
+            attempted.add(key);
+            return Fault.DROP_REQUEST;
+        });
+
+        for (int i = 0; i < 10; i++) {
+            write(replica);
+        }
+
+        assertThat(attempted.stream().filter(key -> key.contains("/log/")).distinct())
+                .hasSize(ChunkPipeline.UPLOADS_MAX);
+    }
+
+    @Test
+    void uploadsNoFasterThanTheConfiguredRate() {
+        BackupConfig slow = new BackupConfig(
+                Optional.empty(), Optional.empty(), ofSeconds(1), ofHours(1), 1_000, BackupConfig.S3.DEFAULT);
+        ArchivingReplica replica = enable(new ArchivingReplica(store, slow, directory, List.of(), 0));
+        replica.commit(replica.change(30_000));
+        replica.run(ofSeconds(2));
+        replica.commit(replica.change(10));
+        long index = replica.raft.status().appliedIndex();
+
+        replica.run(ofSeconds(25));
+        long archivedEarly = replica.status().getArchivedIndex();
+        replica.run(ofSeconds(5));
+
+        assertThat(archivedEarly).isLessThan(index);
+        assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
+    }
+
+    @Test
+    void corruptLocalEntryIsNotUploadedUntilItIsRepaired() {
+        ArchivingReplica replica = archiving();
+        replica.commit(replica.change(10));
+        long index = replica.raft.status().appliedIndex();
+        replica.raft.loseUpTo(index);
+
+        replica.run(SETTLE);
+        var waiting = replica.status();
+        replica.raft.loseUpTo(0);
+        replica.run(SETTLE);
+
+        assertThat(waiting.getProblem()).contains("cannot read log entry " + index);
+        assertThat(waiting.getArchivedIndex()).isLessThan(index);
+        assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
+    }
+
+    @Test
+    void resumesAfterAGapWithANewCheckpoint() throws IOException {
+        ArchivingReplica replica = archiving();
+        replica.commit(replica.change(10));
+        replica.commit(new TrimLog(replica.millis(), replica.raft.status().appliedIndex()));
+
+        replica.run(SETTLE);
+
+        JournalHead head = timelineOf(replica).head();
+        assertThat(head.gaps()).hasSize(1);
+        assertThat(head.periods()).hasSize(2);
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
+        assertThat(replica.status().getGapsList()).singleElement().satisfies(gap -> {
+            assertThat(gap.getUntilMillis())
+                    .isEqualTo(head.periods().get(1).from().timeMillis());
+            assertThat(gap.getRecent()).isTrue();
+        });
+        replica.skip(ofHours(25));
+        assertThat(replica.status().getGaps(0).getRecent()).isFalse();
+    }
+
+    @Test
+    void cloneOfTheGroupStopsArchivingAndKeepsServing() {
+        ArchivingReplica original = archiving();
+        List<LogEntry> copied = original.raft.entries();
+        write(original);
+
+        ArchivingReplica clone = start(copied, 0);
+        for (int i = 0; i < 5; i++) {
+            clone.commit(clone.change(20));
+        }
+        write(clone);
+        write(original);
+
+        assertThat(clone.status().getState()).isEqualTo(State.DIVERGED);
+        assertThat(clone.status().getProblem()).contains("a copy of its data directories", "argosy backup reset");
+        assertThat(clone.state.backup().current().mode().isFenced()).isFalse();
+        assertThat(original.status().getState()).isEqualTo(State.ARCHIVING);
+    }
+
+    @Test
+    void resetAfterADivergenceLeavesOneOpenTimelineAndFencesNobody() throws IOException {
+        ArchivingReplica other = archiving();
+        List<LogEntry> older = other.raft.entries();
+        write(other);
+        write(other);
+        ArchivingReplica replica = start(older, 0);
+        replica.run(SETTLE);
+        assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
+
+        replica.configure(Action.RESET, Duration.ZERO);
+        replica.run(SETTLE);
+        other.run(SETTLE);
+
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
+        assertThat(archive.currentTimeline().orElseThrow().id())
+                .isEqualTo(timelineOf(replica).id());
+        assertThat(timelineOf(replica).head().parent()).isEmpty();
+        assertThat(other.status().getState()).isEqualTo(State.DIVERGED);
+    }
+
+    @Test
+    void emptiedStoreIsReportedInsteadOfFilledAgain() {
+        ArchivingReplica before = archiving();
+
+        var replica =
+                new ArchivingReplica(new InMemoryStore(), BackupConfig.DEFAULT, directory, before.raft.entries(), 0);
+        replica.run(SETTLE);
+
+        assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
+        assertThat(replica.status().getProblem()).contains("the store has no journal");
+    }
+
+    @Test
+    void recoveredGroupForksTheTimelineAndFencesTheOldEpoch() throws IOException {
+        ArchivingReplica lost = archiving();
+        List<LogEntry> survived = lost.raft.entries();
+        write(lost);
+
+        ArchivingReplica recovered = start(survived, 1);
+        recovered.run(SETTLE);
+        lost.run(SETTLE);
+
+        JournalHead head = timelineOf(recovered).head();
+        assertThat(recovered.status().getState()).isEqualTo(State.ARCHIVING);
+        assertThat(head.parent().orElseThrow().timeline())
+                .isEqualTo(timelineOf(lost).id());
+        assertThat(head.parent().orElseThrow().index()).isLessThanOrEqualTo(survived.size());
+        assertThat(head.isRestorable(recovered.raft.status().appliedIndex())).isTrue();
+        assertThat(lost.status().getState()).isEqualTo(State.TAKEN_OVER);
+    }
+
+    @Test
+    void recoveryDoesNotUndoATakeOver() throws IOException {
+        ArchivingReplica lost = archiving();
+        takeOver(lost);
+
+        ArchivingReplica recovered = start(lost.raft.entries(), 1);
+        recovered.run(SETTLE);
+
+        assertThat(recovered.status().getState()).isEqualTo(State.TAKEN_OVER);
+    }
+
+    @Test
+    void handOverWaitsForAProposalThatPassedTheFenceBeforeItClosed() {
+        ArchivingReplica replica = archiving();
+        List<Long> acknowledged = new ArrayList<>();
+        replica.raft.hold();
+        replica.configure(Action.HAND_OVER, Duration.ZERO);
+        // The fence is applied, while the proposal behind it is still waiting for its commit.
+        replica.state.backup().onChange(() -> {
+            if (acknowledged.isEmpty()) {
+                replica.raft.hold();
+            }
+        });
+        replica.proposer.propose(
+                replica.change(10),
+                outcome -> acknowledged.add(replica.raft.status().appliedIndex()));
+        replica.raft.release();
+
+        replica.run(SETTLE);
+        State early = replica.status().getState();
+        replica.raft.release();
+        replica.run(SETTLE);
+
+        assertThat(early).isEqualTo(State.HANDING_OVER);
+        assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
+        assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(acknowledged.get(0));
+    }
+
+    @Test
+    void secondHandOverDoesNotRelyOnTheFirst() {
+        ArchivingReplica replica = archiving();
+        replica.configure(Action.HAND_OVER, Duration.ZERO);
+        replica.run(SETTLE);
+        assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
+
+        replica.stalled = true;
+        replica.configure(Action.CANCEL_HAND_OVER, Duration.ZERO);
+        replica.commit(replica.change(10));
+        replica.configure(Action.HAND_OVER, Duration.ZERO);
+        State atOnce = replica.status().getState();
+        replica.run(SETTLE);
+
+        assertThat(atOnce).isEqualTo(State.HANDING_OVER);
+        assertThat(replica.status().getState()).isEqualTo(State.HANDING_OVER);
+    }
+
+    @Test
+    void expiresOnlyWithAClockThatWasChecked() {
+        ArchivingReplica replica = archiving();
+        long firstMillis = replica.status().getRestorableFromMillis();
+        replica.clockChecked = false;
+        for (int day = 0; day < 5; day++) {
+            replica.skip(ofDays(1));
+            write(replica);
+        }
+        long uncheckedMillis = replica.status().getRestorableFromMillis();
+
+        replica.clockChecked = true;
+        replica.run(SETTLE);
+
+        assertThat(uncheckedMillis).isEqualTo(firstMillis);
+        assertThat(replica.millis() - replica.status().getRestorableFromMillis())
+                .isBetween(ofDays(2).toMillis(), ofDays(3).toMillis());
+    }
+
+    @Test
+    void dailyVerificationReportsAMissingObjectUntilTheBackupIsReset() throws IOException {
+        ArchivingReplica replica = archiving();
+        String chunk = store.keys().stream()
+                .filter(key -> key.contains("/log/"))
+                .findFirst()
+                .orElseThrow();
+        store.delete(chunk);
+
+        replica.skip(ofDays(1));
+        replica.run(SETTLE);
+        String damage = replica.state.backup().current().progress().damage();
+        replica.configure(Action.RESET, Duration.ZERO);
+        replica.run(SETTLE);
+        replica.skip(ofDays(1));
+        replica.run(SETTLE);
+
+        assertThat(damage).contains(chunk);
+        assertThat(replica.status().getDamage()).isEmpty();
+        assertThat(replica.status().getVerifiedMillis())
+                .isGreaterThan(replica.millis() - ofMinutes(1).toMillis());
+    }
+
+    @Test
+    void checkpointIsOverdueAfterThreeIntervals() {
+        ArchivingReplica replica = archiving();
+        store.setFaults((operation, key) ->
+                operation == Operation.CREATE && key.contains("/state/") ? Fault.DROP_REQUEST : Fault.NONE);
+
+        replica.skip(ofHours(2));
+        write(replica);
+        boolean early = replica.status().getCheckpointOverdue();
+        replica.skip(ofHours(2));
+        write(replica);
+
+        assertThat(early).isFalse();
+        assertThat(replica.status().getCheckpointOverdue()).isTrue();
+        assertThat(replica.status().getLagMillis()).isZero();
+    }
+
+    @Test
+    void probeFindsAReplicaWithAnotherStoreAndTheBackupOfAnotherCluster() {
+        ArchivingReplica leader = archiving();
+        var elsewhere = new ArchivingReplica(new InMemoryStore(), BackupConfig.DEFAULT, directory, List.of(), 0);
+        List<String> keys = store.keys();
+
+        var otherStore = leader.archiver.probe().lead(Optional.empty(), probe -> {
+            var answer = elsewhere.archiver.probe().follow(probe);
+            elsewhere.run(Duration.ZERO);
+            return answer;
+        });
+        var otherCluster = leader.archiver
+                .probe()
+                .lead(Optional.of(new UUID(7, 7)), probe -> CompletableFuture.completedFuture(Optional.empty()));
+        var sameStore = leader.archiver.probe().lead(Optional.empty(), leader.archiver.probe()::follow);
+        leader.run(Duration.ZERO);
+
+        assertThat(otherStore.join().orElseThrow()).contains("All replicas need the same bucket");
+        assertThat(otherCluster.join().orElseThrow()).contains("another cluster");
+        assertThat(sameStore.join()).isEmpty();
+        assertThat(store.keys()).isEqualTo(keys);
+    }
+}

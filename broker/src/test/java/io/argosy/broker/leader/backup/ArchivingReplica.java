@@ -1,0 +1,164 @@
+package io.argosy.broker.leader.backup;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.ObjectStore;
+import io.argosy.broker.SingleNodeRaft;
+import io.argosy.broker.leader.core.BackupFence;
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.timer.ScheduledTaskThread;
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureBackup;
+import io.argosy.broker.state.command.RecordAuditEvent;
+import io.argosy.broker.state.command.UpdateConsumerMetadata;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.BackupInfo;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ReplicaId;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.UUID;
+
+/** The leader of a one-replica broker group with only its archiver, on virtual time and on the test's thread. */
+final class ArchivingReplica implements ScheduledTaskThread {
+
+    private record Task(long atMillis, long order, Runnable action) {}
+
+    final ReplicatedState state = ReplicatedState.of(new InMemoryStateStore());
+    final SingleNodeRaft raft;
+    final CommandProposer proposer;
+    final Archiver archiver;
+
+    /** Whether new I/O tasks never run. */
+    boolean stalled;
+
+    boolean clockChecked = true;
+
+    private final PriorityQueue<Task> tasks =
+            new PriorityQueue<>(Comparator.comparingLong(Task::atMillis).thenComparingLong(Task::order));
+    private final List<Runnable> leadershipListeners = new ArrayList<>();
+    private long nowMillis;
+    private long order;
+
+    /** @param log the entries that the replica starts with */
+    ArchivingReplica(ObjectStore store, BackupConfig config, Path directory, List<LogEntry> log, long recoveryEpoch) {
+        raft = new SingleNodeRaft(state.machine(), log);
+        nowMillis = Math.max(1_700_000_000_000L, state.machine().entryTimeMillis() + 1);
+        BackupFence fence = new BackupFence("g1", () -> state.backup().current().mode());
+        proposer = new CommandProposer(raft, state.machine()::result, fence);
+        BackupEnvironment environment = new BackupEnvironment(
+                config,
+                () -> new Archive(store, ArchiveKeys.NONE, "g1"),
+                target -> {
+                    long index = raft.status().appliedIndex();
+                    Files.writeString(Files.createDirectory(target).resolve("state"), "state at " + index);
+                    return index;
+                },
+                directory,
+                task -> {
+                    if (!stalled) {
+                        execute(task);
+                    }
+                },
+                () -> recoveryEpoch,
+                UUID::randomUUID);
+        LeadershipView leading = new LeadershipView() {
+            @Override
+            public View view() {
+                return new View(1, Optional.of(new ReplicaId(1)), true);
+            }
+
+            @Override
+            public void onChange(Runnable listener) {
+                leadershipListeners.add(listener);
+            }
+        };
+        archiver = new Archiver(
+                new Archiver.Dependencies(
+                        raft,
+                        new MessageLog(raft::log),
+                        state,
+                        proposer,
+                        leading,
+                        fence,
+                        () -> false,
+                        environment,
+                        () -> Instant.ofEpochMilli(nowMillis),
+                        () -> clockChecked,
+                        () -> nowMillis * 1_000_000),
+                this);
+        // A new leader begins with an entry of its own.
+        commit(new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW, ByteBuffer.allocate(0)));
+        leadershipListeners.forEach(Runnable::run);
+    }
+
+    long millis() {
+        return nowMillis;
+    }
+
+    /** Commits a command without passing the fence. */
+    void commit(Command command) {
+        ByteBuffer payload = command.encode();
+        raft.propose(payload, LogEntry.crcOf(payload), result -> {});
+    }
+
+    void configure(ConfigureBackup.Action action, Duration window) {
+        commit(new ConfigureBackup(nowMillis, action, window));
+    }
+
+    /** Returns a command of about the given size, at most 60,000 bytes, that a closed fence rejects. */
+    Command change(int bytes) {
+        return new UpdateConsumerMetadata(
+                nowMillis, List.of(new UpdateConsumerMetadata.Change("x".repeat(bytes), new UUID(1, 1), ++order)));
+    }
+
+    BackupInfo status() {
+        return archiver.status();
+    }
+
+    /** Runs all tasks of the next period. */
+    void run(Duration time) {
+        long endMillis = nowMillis + time.toMillis();
+        while (!tasks.isEmpty() && tasks.peek().atMillis <= endMillis) {
+            Task task = tasks.remove();
+            nowMillis = Math.max(nowMillis, task.atMillis);
+            task.action.run();
+        }
+        nowMillis = endMillis;
+    }
+
+    /** Advances the time without running a task. */
+    void skip(Duration time) {
+        nowMillis += time.toMillis();
+    }
+
+    boolean hasScheduledTasks() {
+        return !tasks.isEmpty();
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        after(0, task);
+    }
+
+    @Override
+    public Runnable after(long millis, Runnable action) {
+        Task task = new Task(nowMillis + millis, order++, action);
+        tasks.add(task);
+        return () -> tasks.remove(task);
+    }
+
+    @Override
+    public void close() {}
+}

@@ -1,0 +1,139 @@
+package io.argosy.cli.backup;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.change.ChangeBackup;
+import io.argosy.admin.format.Durations;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.admin.query.DescribeBackup;
+import io.argosy.admin.query.DescribeBackup.Row;
+import io.argosy.admin.query.ListResult;
+import io.argosy.cli.basics.ConfirmationOption;
+import io.argosy.cli.basics.DurationConverter;
+import io.argosy.cli.connection.MultiBrokerGroupCommand;
+import io.argosy.proto.v1.BackupInfo.State;
+import io.argosy.proto.v1.ChangeBackupRequest.Action;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code argosy backup hand-over}: prepares a planned switch to a standby cluster. */
+@Command(
+        name = "hand-over",
+        description = {
+            "Stops serving clients, and waits until everything that was acknowledged is in the backup.",
+            "Afterwards, 'argosy backup promote --take-over' on the standby cluster loses nothing. The command can be"
+                    + " repeated."
+        },
+        footer = {"argosy backup hand-over --yes", "argosy backup hand-over --cancel"})
+final class BackupHandOverCommand extends MultiBrokerGroupCommand {
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
+    private static final String NEXT =
+            "Run the command again, or serve clients again with 'argosy backup hand-over --cancel'";
+
+    @Option(names = "--cancel", description = "Serve clients again, unless the standby cluster has taken over")
+    private boolean cancel;
+
+    @Option(
+            names = "--wait",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "Maximum time to wait for the upload (default: 10m)")
+    private Duration waitMax = Duration.ofMinutes(10);
+
+    @Mixin
+    private final ConfirmationOption confirmation = new ConfirmationOption();
+
+    @Override
+    protected void validateArgs() {
+        if (!cancel) {
+            confirmation.require(common.cluster(), () -> "the broker groups will reject all sends and receives");
+        }
+    }
+
+    @Override
+    protected void run(AdminClient admin, BrokerGroupFanOut each) {
+        if (cancel) {
+            common.show(new ChangeBackup(Action.CANCEL_HAND_OVER).apply(admin, each));
+            return;
+        }
+        requireAllReady(admin, each);
+        var unused = new ChangeBackup(Action.HAND_OVER).apply(admin, each);
+        if (each.exitCode() != 0) {
+            throw CommandFailure.failed("only some broker groups have stopped serving clients. " + NEXT);
+        }
+        List<Row> rows = awaitUpload(admin, each);
+        common.showText(
+                "BackupHandedOver",
+                new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
+                "handed over " + rows.stream().map(Row::brokerGroup).collect(Collectors.joining(", "))
+                        + ": everything that was acknowledged is in the backup. On the standby cluster, run: argosy"
+                        + " backup promote --take-over --yes");
+    }
+
+    /** Fails before any broker group is stopped if one of them could not complete the hand-over. */
+    private static void requireAllReady(AdminClient admin, BrokerGroupFanOut each) {
+        List<Row> rows = new DescribeBackup().run(admin, each).items();
+        each.requireAll("a hand-over needs all broker groups");
+        for (Row row : rows) {
+            State state = row.backup().getState();
+            CommandFailure.rejectIf(
+                    state != State.ARCHIVING && state != State.HANDING_OVER && state != State.HANDED_OVER,
+                    "nothing was changed, because the backup of broker group " + row.brokerGroup() + " is "
+                            + row.state() + " instead of archiving; see 'argosy backup status'");
+        }
+    }
+
+    private List<Row> awaitUpload(AdminClient admin, BrokerGroupFanOut each) {
+        var groups = each.groups(admin);
+        long startNanos = System.nanoTime();
+        long reportedNanos = startNanos;
+        while (true) {
+            List<Row> rows = groups.stream()
+                    .map(group -> DescribeBackup.of(admin, group))
+                    .toList();
+            List<Row> behind = rows.stream()
+                    .filter(row -> row.backup().getState() != State.HANDED_OVER)
+                    .toList();
+            if (behind.isEmpty()) {
+                return rows;
+            }
+            for (Row row : behind) {
+                // A follower that answers during an election may not have applied the hand-over yet.
+                CommandFailure.rejectIf(
+                        row.fromLeader() && row.backup().getState() != State.HANDING_OVER,
+                        "the hand-over did not complete: the backup of broker group " + row.brokerGroup() + " is now "
+                                + row.state());
+            }
+            String progress =
+                    behind.stream().map(BackupHandOverCommand::progress).collect(Collectors.joining("; "));
+            if (System.nanoTime() - startNanos >= waitMax.toNanos()) {
+                throw CommandFailure.failed("the hand-over is not complete after " + Durations.format(waitMax) + ": "
+                        + progress + ". " + NEXT);
+            }
+            if (System.nanoTime() - reportedNanos >= PROGRESS_INTERVAL.toNanos()) {
+                reportedNanos = System.nanoTime();
+                common.note(progress);
+            }
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            if (Thread.currentThread().isInterrupted()) {
+                throw CommandFailure.interrupted();
+            }
+        }
+    }
+
+    private static String progress(Row row) {
+        String problem = row.backup().getProblem();
+        return row.fromLeader()
+                ? row.brokerGroup() + " has " + TextFormatting.size(row.backup().getLagBytes()) + " left to upload"
+                        + (problem.isEmpty() ? "" : " (" + problem + ")")
+                : row.brokerGroup() + " has no leader";
+    }
+}

@@ -1,0 +1,127 @@
+package io.argosy.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.DirectoryStore;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.Seal;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
+import io.argosy.embedded.DevCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The backup of a cluster with two broker groups, from enabling it to a take-over. */
+@Timeout(300)
+final class BackupCommandsTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    @TempDir
+    private Path directory;
+
+    private DevCluster cluster;
+
+    @BeforeEach
+    void start() {
+        cluster = TestClusters.start(directory, ports -> ports.withGroups(2));
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private Run run(String... words) {
+        return Run.at(cluster, words);
+    }
+
+    private Run succeed(String... words) {
+        Run run = run(words);
+        assertThat(run.code()).as(run.err()).isZero();
+        return run;
+    }
+
+    private JsonNode status() throws IOException {
+        return run("backup", "status", "-o", "json").json().path("items");
+    }
+
+    private void awaitStates(String... states) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(status().findValuesAsText("state"))
+                        .as("%s", status())
+                        .containsExactly(states));
+    }
+
+    private Archive archive() {
+        return new Archive(new DirectoryStore(directory.resolve("backup")), ArchiveKeys.NONE, "g1");
+    }
+
+    private void expectFenced(String reason) {
+        for (Run rejected : List.of(
+                run("produce", "orders", "-m", "late"),
+                run("consume", "orders", "--group", "billing", "--count", "1"),
+                run("consume", "orders", "--from", "beginning", "--count", "1"))) {
+            assertThat(rejected.code()).as(rejected.out()).isNotZero();
+            assertThat(rejected.err()).contains(reason);
+        }
+    }
+
+    @Test
+    void backupIsEnabledHandedOverTakenOverAndReset() throws IOException {
+        succeed("topic", "create", "orders", "--queues", "1", "--broker-group", "g1");
+        assertThat(run("backup", "alter", "--window", "1d").err()).contains("run 'argosy backup enable' first");
+        assertThat(run("backup", "enable", "--window", "5s").err()).contains("from 1m to 3650d");
+        assertThat(run("backup", "hand-over", "--yes").err()).contains("is off instead of archiving");
+
+        assertThat(succeed("backup", "enable", "--window", "3d").out()).contains("g1, g2", "window of 3d");
+        awaitStates("archiving", "archiving");
+        assertThat(succeed("backup", "status").out()).containsPattern("g1 +archiving +\\d+s +\\d{4}-.*Z +0 ");
+
+        cluster.replicas().killLeader();
+        succeed("produce", "orders", "-m", "first");
+        long acknowledgedIndex = cluster.replicas()
+                .broker(cluster.replicas().leader())
+                .node()
+                .status()
+                .commitIndex();
+        awaitStates("archiving", "archiving");
+        assertThat(run("backup", "hand-over").code()).isEqualTo(CliExitCodes.USAGE);
+        succeed("backup", "hand-over", "--yes");
+        JournalHead head = archive().currentTimeline().orElseThrow().head();
+        assertThat(head.isRestorable(acknowledgedIndex)).isTrue();
+        expectFenced("handed over to another cluster");
+
+        succeed("backup", "hand-over", "--cancel");
+        succeed("produce", "orders", "-m", "second");
+        archive().seal(head.timeline(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), head.writtenMillis()));
+        awaitStates("taken-over", "archiving");
+        expectFenced("has taken over its backup");
+        assertThat(run("cluster", "status").out()).contains("broker group g1 rejects all sends and receives");
+        assertThat(run("backup", "reset", "--broker-group", "g1", "--yes").err())
+                .contains("every replica must check the store");
+
+        cluster.replicas().start(cluster.replicas().dead().get(0));
+        await().atMost(PATIENCE).untilAsserted(() -> succeed("backup", "reset", "--broker-group", "g1", "--yes"));
+        awaitStates("archiving", "archiving");
+        assertThat(succeed("consume", "orders", "--group", "billing", "--count", "2")
+                        .out())
+                .contains("first", "second");
+
+        succeed("backup", "disable", "--yes");
+        awaitStates("off", "off");
+    }
+}

@@ -1,0 +1,71 @@
+package io.argosy.admin.change;
+
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.query.DescribeBackup;
+import io.argosy.admin.query.ListResult;
+import io.argosy.proto.v1.BackupInfo;
+import io.argosy.proto.v1.ChangeBackupRequest;
+import io.argosy.proto.v1.ChangeBackupRequest.Action;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Changes the continuous backup of the selected broker groups. Every action can be repeated for the broker groups that
+ * a first attempt missed.
+ *
+ * @param window how far back the backup must be restorable; empty keeps the current window
+ */
+public record ChangeBackup(Action action, Optional<Duration> window) implements ClusterChange {
+
+    public ChangeBackup(Action action) {
+        this(action, Optional.empty());
+    }
+
+    @Override
+    public ChangeResult apply(AdminClient admin, BrokerGroupFanOut each) {
+        ChangeBackupRequest request = ChangeBackupRequest.newBuilder()
+                .setAction(action)
+                .setWindowMillis(window.map(Duration::toMillis).orElse(0L))
+                .build();
+        List<DescribeBackup.Row> rows =
+                each.send(admin, each.groups(admin), stub -> stub.changeBackup(request)).stream()
+                        .map(part -> new DescribeBackup.Row(
+                                part.group().name(), part.answer().getBackup(), true))
+                        .toList();
+        String names = rows.stream().map(DescribeBackup.Row::brokerGroup).collect(Collectors.joining(", "));
+        BackupInfo first = rows.get(0).backup();
+        return new ChangeResult(
+                "BackupChanged",
+                new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
+                summary(names, first),
+                action == Action.ENABLE ? List.of(secretsNote(first)) : List.of());
+    }
+
+    private String summary(String names, BackupInfo backup) {
+        String kept = DescribeBackup.windowText(backup);
+        return switch (action) {
+            case ENABLE ->
+                "enabled the backup of " + names + " to " + backup.getUrl() + " with a window of " + kept
+                        + "; it is restorable once 'argosy backup status' shows archiving";
+            case DISABLE -> "disabled the backup of " + names + "; its objects stay in the store";
+            case ALTER -> "the backup window of " + names + " is now " + kept;
+            case RESET ->
+                "started a new backup timeline for " + names
+                        + "; it is restorable once 'argosy backup status' shows archiving";
+            case HAND_OVER -> "stopped serving clients in " + names;
+            case CANCEL_HAND_OVER -> "serving clients in " + names + "; no hand-over is in progress";
+            case UNSPECIFIED, UNRECOGNIZED -> throw new IllegalStateException("the broker accepted " + action);
+        };
+    }
+
+    private static String secretsNote(BackupInfo backup) {
+        return backup.getEncrypted()
+                ? "note: a restore needs the cluster secret and the key file, which are not in the backup. Keep copies"
+                        + " of both at another site"
+                : "note: a restore needs the cluster secret, which is not in the backup. Keep a copy at another site."
+                        + " The backup is not encrypted, because backup.keyFile is not set";
+    }
+}
