@@ -83,12 +83,13 @@ final class BrokerListenerWiring {
     private final LeaderChangeCounter leaderChanges;
     private final ProduceFetchService bulk;
     /**
-     * The admin listener, which is created later in startup. This future and {@code messages} below are both completed
-     * before the first request arrives.
+     * The admin listener, which is created later in startup. This future and the two below are completed before
+     * the first request arrives.
      */
     private final CompletableFuture<AdminListener> admin = new CompletableFuture<>();
 
     private final CompletableFuture<MessageSearchWiring> messages = new CompletableFuture<>();
+    private final CompletableFuture<NameServerRegistrar> registrar = new CompletableFuture<>();
 
     BrokerListenerWiring(ReplicaWiring replica, LeaderWiring leading, ComponentLifecycle lifecycle) {
         this.replica = replica;
@@ -231,7 +232,8 @@ final class BrokerListenerWiring {
                 () -> state.features().whyDisabled(Feature.USERS_OF_CLIENTS),
                 new RemotingSendAdmission(
                         replica.rights, replica.quotas, replica.ground.secret, state.features(), replica.timers),
-                HostResolver.SYSTEM);
+                HostResolver.SYSTEM,
+                (topic, queueCount, task) -> registrar.join().whenRegistered(topic, queueCount, task));
     }
 
     /**
@@ -265,6 +267,7 @@ final class BrokerListenerWiring {
         BrokerContext ground = replica.ground;
         MessageSearchWiring stored = new MessageSearchWiring(replica, leading, lifecycle);
         messages.complete(stored);
+        registrar.complete(registration.registrar);
         AdminDependencies parts = new AdminDependencies(
                 config.group(),
                 replica.node,

@@ -15,8 +15,10 @@ import io.argosy.wire.auth.PeerProver;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -67,6 +69,13 @@ final class NameServerLink {
     /** Returns the registration state. Callable from any thread. */
     NameServerState state() {
         return state;
+    }
+
+    /** Returns whether the name server accepts this replica, but has not acknowledged this version of the topics. */
+    boolean isBehind(long topicsVersion) {
+        return state.standing() == RegistrationStatus.REGISTERED
+                && attempt.filter(current -> current.acknowledgedVersion < topicsVersion)
+                        .isPresent();
     }
 
     /** Sends a heartbeat, or reconnects if the stream is down. */
@@ -125,6 +134,10 @@ final class NameServerLink {
         private long sentVersion;
         private boolean fullNext = true;
         private int unanswered;
+        private long acknowledgedVersion = -1;
+
+        /** The topics version of each update that the name server has not responded to yet, oldest first. */
+        private final Queue<Long> versionsInFlight = new ArrayDeque<>();
 
         ConnectionAttempt(ManagedChannel channel) {
             this.channel = channel;
@@ -176,6 +189,7 @@ final class NameServerLink {
 
         void onAck(RegistrationAck ack) {
             unanswered = 0;
+            long version = Objects.requireNonNullElse(versionsInFlight.poll(), acknowledgedVersion);
             if (ack.getNotYet()) {
                 if (!lastLogged.equals(ack.getReason())) {
                     lastLogged = ack.getReason();
@@ -187,6 +201,7 @@ final class NameServerLink {
             } else if (ack.getSendFull()) {
                 sendFullState();
             } else {
+                acknowledgedVersion = version;
                 accepted.run();
                 state = new NameServerState(address, RegistrationStatus.REGISTERED, "", ack.getEncryption());
                 if (!lastLogged.equals("registered")) {
@@ -240,6 +255,7 @@ final class NameServerLink {
 
         private void send(RegistrationUpdate update) {
             unanswered++;
+            versionsInFlight.add(sentVersion);
             stream.ifPresent(open -> open.onNext(update));
         }
 

@@ -32,6 +32,11 @@ public final class NameServerRegistrar implements AutoCloseable {
     private static final int NEWS_MAX = 4096;
     private static final long LOOK_MILLIS = 1000;
 
+    /** How often, and at what interval, {@link #whenRegistered} checks before it stops waiting. */
+    private static final int REGISTRATION_CHECKS = 400;
+
+    private static final long REGISTRATION_CHECK_MILLIS = 5;
+
     private final RegistrarConfig config;
     private final TopicCatalog topics;
     private final Supplier<SeparateNamespaces> namespaces;
@@ -122,6 +127,30 @@ public final class NameServerRegistrar implements AutoCloseable {
             links.forEach(NameServerLink::sendFullNext);
             beat();
         });
+    }
+
+    /**
+     * Runs the task on the registrar thread once this replica has the topic with at least this many queues, and every
+     * name server that accepts this replica has acknowledged it. The task runs anyway after about two seconds.
+     * Callable from any thread.
+     */
+    public void whenRegistered(String topic, int queueCount, Runnable task) {
+        thread.execute(() -> checkRegistration(topic, queueCount, task, REGISTRATION_CHECKS));
+    }
+
+    private void checkRegistration(String topic, int queueCount, Runnable task, int checksLeft) {
+        boolean registered = topics.topic(topic)
+                        .filter(known -> known.queueCount() >= queueCount)
+                        .isPresent()
+                && links.stream().noneMatch(link -> link.isBehind(topics.version()));
+        if (registered || checksLeft == 0) {
+            task.run();
+        } else {
+            var unused = thread.schedule(
+                    () -> checkRegistration(topic, queueCount, task, checksLeft - 1),
+                    REGISTRATION_CHECK_MILLIS,
+                    TimeUnit.MILLISECONDS);
+        }
     }
 
     @Override

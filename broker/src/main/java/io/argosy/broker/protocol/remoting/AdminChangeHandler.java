@@ -39,7 +39,7 @@ import java.util.function.Consumer;
  *
  * @param leads whether this replica is the leader; tools send some requests to all replicas
  */
-record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
+record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicRegistrationWaiter nameServers) {
 
     /**
      * The pause duration for a consumer group that an admin tool disables. It is ten years, so that the pause in effect
@@ -62,15 +62,16 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads) {
                 .setName(name)
                 .setQueueCount(queues)
                 .setType(type);
+        Runnable respond = () -> nameServers.whenRegistered(name, queues, request::done);
         change(request, AdminGrpc.getCreateTopicMethod(), create.build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
             boolean isNew = created.getStatus().getCode() == ADMIN_CODE_OK;
             if (isNew && permission == TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
-                request.done();
+                respond.run();
                 return;
             }
             var alter = AlterTopicRequest.newBuilder().setName(name).setType(type);
             alter.setQueueCount(isNew ? 0 : queues).setPermission(permission);
-            change(request, AdminGrpc.getAlterTopicMethod(), alter.build(), ADMIN_CODE_OK, altered -> request.done());
+            change(request, AdminGrpc.getAlterTopicMethod(), alter.build(), ADMIN_CODE_OK, altered -> respond.run());
         });
     }
 

@@ -25,20 +25,22 @@ final class ProducerCreateTopicHandler {
      * Returns a handler that first runs a create-topic request as an admin request. If the caller lacks the permission
      * for that, the handler tries to create the topic under the rules for producers.
      */
-    static Consumer<RemotingRequest> orAsProducer(Consumer<RemotingRequest> asOperator) {
+    static Consumer<RemotingRequest> orAsProducer(
+            Consumer<RemotingRequest> asOperator, TopicRegistrationWaiter nameServers) {
         return request -> {
             long queues = request.numberOr("writeQueueNums", 0);
             if (queues == (int) queues
                     && queues == request.numberOr("readQueueNums", 0)
                     && request.numberOr("perm", READ_WRITE) == READ_WRITE
                     && request.textOr("attributes", "").isEmpty()) {
-                request.onDenied(why -> request.next(() -> asProducer(request, (int) queues, why)));
+                request.onDenied(why -> request.next(() -> asProducer(request, (int) queues, why, nameServers)));
             }
             asOperator.accept(request);
         };
     }
 
-    private static void asProducer(RemotingRequest request, int queues, String denial) {
+    private static void asProducer(
+            RemotingRequest request, int queues, String denial, TopicRegistrationWaiter nameServers) {
         request.onDenied(why -> request.respond(RemotingResponseCode.NO_PERMISSION, why));
         Consumer<BrokerError> onError = error -> request.respond(
                 RemotingApiCall.responseCode(error),
@@ -46,7 +48,8 @@ final class ProducerCreateTopicHandler {
                         + " an operator: " + denial);
         RemotingApiCall.Method<String, EmptyResult> ensure =
                 (api, context, topic, done) -> api.ensure(context, topic, queues, done);
+        String name = request.text("topic");
         new RemotingApiCall(request, "", TIMEOUT, onError)
-                .invoke(ensure, request.text("topic"), done -> request.done());
+                .invoke(ensure, name, done -> nameServers.whenRegistered(request.full(name), queues, request::done));
     }
 }

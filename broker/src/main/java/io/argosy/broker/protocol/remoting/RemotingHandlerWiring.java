@@ -50,7 +50,8 @@ public final class RemotingHandlerWiring {
             Supplier<ServerServiceDefinition> operators,
             Supplier<Optional<String>> closed,
             SendAdmission gate,
-            HostResolver resolver) {}
+            HostResolver resolver,
+            TopicRegistrationWaiter nameServers) {}
 
     final RemotingClientRegistry clients;
     private final Supplier<Namespaces> namespaces;
@@ -87,7 +88,7 @@ public final class RemotingHandlerWiring {
         AdminQueryHandler queries = new AdminQueryHandler(routes, dependencies.attempts, clock);
         AdminStatisticsHandler figures = new AdminStatisticsHandler(queries, leads, clock);
         AdminClientInfoHandler seen = new AdminClientInfoHandler(clients, queries, searches, keys, audit);
-        AdminChangeHandler changes = new AdminChangeHandler(queries, leads);
+        AdminChangeHandler changes = new AdminChangeHandler(queries, leads, dependencies.nameServers);
 
         Map<RequestCode, Consumer<RemotingRequest>> handlers = new EnumMap<>(RequestCode.class);
         handlers.put(RequestCode.SEND, sending::send);
@@ -132,7 +133,9 @@ public final class RemotingHandlerWiring {
         handlers.put(RequestCode.LIST_PRODUCER_CONNECTIONS, seen::producers);
         handlers.put(RequestCode.GET_CONSUMER_STATE, seen::state);
         handlers.put(RequestCode.REDELIVER_MESSAGE, seen::deliver);
-        handlers.put(RequestCode.CREATE_TOPIC, ProducerCreateTopicHandler.orAsProducer(changes::topic));
+        handlers.put(
+                RequestCode.CREATE_TOPIC,
+                ProducerCreateTopicHandler.orAsProducer(changes::topic, dependencies.nameServers));
         handlers.put(RequestCode.DELETE_TOPIC, changes::deleteTopic);
         handlers.put(RequestCode.CONFIGURE_GROUP, changes::group);
         handlers.put(RequestCode.DELETE_GROUP, changes::deleteGroup);

@@ -40,7 +40,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -105,6 +107,30 @@ final class NameServerRegistrarTest {
 
         await().untilAsserted(() -> assertThat(group(server).term()).isEqualTo(4));
         assertThat(group(server).leader()).isEmpty();
+    }
+
+    @Test
+    void aTaskThatWaitsForANewTopicRunsOnlyAfterEveryNameServerKnowsIt() throws Exception {
+        List<NameServer> servers = List.of(nameServer(0), nameServer(0));
+        NameServerRegistrar registrar =
+                registrar(servers.get(0).address(), servers.get(1).address());
+        await().until(() -> servers.stream()
+                .allMatch(server -> registrar.isAcceptedBy(server.address().toString())));
+
+        for (int i = 0; i < 20; i++) {
+            String topic = "orders-" + i;
+            CompletableFuture<Boolean> known = new CompletableFuture<>();
+            // A follower can be asked to wait before it has applied the creation.
+            registrar.whenRegistered(
+                    topic,
+                    8,
+                    () -> known.complete(servers.stream()
+                            .noneMatch(
+                                    server -> server.table().placements(topic).isEmpty())));
+            topics.create(topic);
+
+            assertThat(known.get(60, TimeUnit.SECONDS)).isTrue();
+        }
     }
 
     @Test

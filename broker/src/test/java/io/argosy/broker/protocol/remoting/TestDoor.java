@@ -185,7 +185,8 @@ final class TestDoor implements AutoCloseable {
                         () -> ServerServiceDefinition.builder("none").build(),
                         () -> closed,
                         openGate(),
-                        host -> CompletableFuture.completedFuture(List.of())),
+                        host -> CompletableFuture.completedFuture(List.of()),
+                        (topic, queueCount, task) -> task.run()),
                 ForwardingBrokerApi::new);
         clients = handlers.clients;
         protocol = self == 0 ? new RemotingDispatcher(common, Optional.empty()) : handlers.protocol();
