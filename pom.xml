@@ -20,6 +20,7 @@
     <module>libs/wire</module>
     <module>libs/server</module>
     <module>libs/archive</module>
+    <module>libs/archive-s3</module>
     <module>raft</module>
     <module>namesrv</module>
     <module>client/core</module>
@@ -44,6 +45,7 @@
     <rocketmq-proto.version>2.1.2</rocketmq-proto.version>
     <rocketmq-client.version>5.2.0</rocketmq-client.version>
     <rocksdb.version>11.8.1</rocksdb.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <zstd.version>1.6.0-1</zstd.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <assertj.version>3.27.7</assertj.version>

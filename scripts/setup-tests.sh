@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Downloads the optional tools of the tests into target/tools. Nothing is installed outside that directory.
 # The tests themselves download none of these tools: a test whose tool is missing is skipped.
-# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [helm] [actionlint] [chromium] [control-plane]
+# Usage: scripts/setup-tests.sh [node-client] [python-client] [promtool] [haproxy] [s3proxy] [helm] [actionlint] [chromium] [control-plane]
 # The default is all tools except control-plane: the Kubernetes servers, which only the long run needs.
 # Exits with code 1 if a tool is missing afterwards.
 set -euo pipefail
@@ -79,6 +79,18 @@ setup_control_plane() {
   from_conda_forge control-plane "etcd kube-apiserver kube-controller-manager kube-scheduler" etcd kubernetes-server
 }
 
+# An S3-compatible server in one jar. Maven runs outside the project, so that it does not read the project's POMs.
+setup_s3proxy() {
+  local artifact=org.gaul:s3proxy:4.0.0:jar:jar-with-dependencies directory=$tools/s3proxy
+  [ "$(cat "$directory/installed" 2>/dev/null)" != "$artifact" ] || return 0
+  rm -rf "$directory"
+  mkdir -p "$directory"
+  cd "$directory"
+  mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy -Dartifact="$artifact" -DoutputDirectory=.
+  mv s3proxy-*.jar s3proxy.jar
+  echo "$artifact" >installed
+}
+
 setup_chromium() {
   has chromium || has chromium-browser || has google-chrome || has chrome || {
     echo "Install Chromium with the system's package manager (Debian: apt-get install chromium)."
@@ -86,11 +98,11 @@ setup_chromium() {
   }
 }
 
-[ $# -gt 0 ] || set -- node-client python-client promtool haproxy helm actionlint chromium
+[ $# -gt 0 ] || set -- node-client python-client promtool haproxy s3proxy helm actionlint chromium
 status=0
 for tool in "$@"; do
   declare -F "setup_${tool//-/_}" >/dev/null || {
-    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, helm, actionlint, chromium or control-plane." >&2
+    echo "Unknown tool '$tool': use node-client, python-client, promtool, haproxy, s3proxy, helm, actionlint, chromium or control-plane." >&2
     exit 2
   }
   # In the background, because a function that is called as a condition ignores errexit.

@@ -47,6 +47,12 @@
       <artifactId>argosy-console</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!-- Found through ServiceLoader. Only the distribution has it: argosy-test must not contain the AWS SDK. -->
+    <dependency>
+      <groupId>io.argosy</groupId>
+      <artifactId>argosy-archive-s3</artifactId>
+      <version>${project.version}</version>
+    </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
@@ -70,6 +76,13 @@
     <dependency>
       <groupId>io.argosy</groupId>
       <artifactId>argosy-wire</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.argosy</groupId>
+      <artifactId>argosy-archive</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

@@ -16,27 +16,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ArchitectureIT {
 
     /** What each module may know of ours, besides itself. */
-    private static final Map<String, List<String>> ALLOWED = Map.of(
-            "proto",
-            List.of(),
-            "server",
-            List.of("proto", "wire"),
-            "wire",
-            List.of("proto"),
-            "raft",
-            List.of("proto", "wire"),
-            "client",
-            List.of("proto", "wire"),
-            "admin",
-            List.of("proto", "wire", "client"),
-            "console",
-            List.of("proto", "wire", "client", "admin"),
-            "namesrv",
-            List.of("proto", "wire", "server"),
-            "broker",
-            List.of("proto", "wire", "server", "raft"),
-            "embedded",
-            List.of("proto", "wire", "server", "raft", "namesrv", "broker"));
+    private static final Map<String, List<String>> ALLOWED = Map.ofEntries(
+            Map.entry("archive", List.of()),
+            Map.entry("proto", List.of()),
+            Map.entry("server", List.of("proto", "wire")),
+            Map.entry("wire", List.of("proto")),
+            Map.entry("raft", List.of("proto", "wire")),
+            Map.entry("client", List.of("proto", "wire")),
+            Map.entry("admin", List.of("proto", "wire", "client")),
+            Map.entry("console", List.of("proto", "wire", "client", "admin")),
+            Map.entry("namesrv", List.of("proto", "wire", "server")),
+            Map.entry("broker", List.of("proto", "wire", "server", "raft", "archive")),
+            Map.entry("embedded", List.of("proto", "wire", "server", "raft", "archive", "namesrv", "broker")));
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -45,7 +36,7 @@ class ArchitectureIT {
             .importPackages("io.argosy");
 
     @ParameterizedTest
-    @ValueSource(strings = {"server", "wire", "raft", "client", "admin", "console", "namesrv", "broker", "embedded"})
+    @ValueSource(strings = {"archive", "server", "wire", "raft", "client", "admin", "console", "namesrv", "broker", "embedded"})
     void moduleKnowsOnlyWhatItMay(String module) {
         String[] forbidden = ALLOWED.keySet().stream()
                 .filter(other -> !other.equals(module))
@@ -62,6 +53,17 @@ class ArchitectureIT {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(forbidden)
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyTheS3StoreUsesTheAwsSdk() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.argosy.archive.s3")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("software.amazon..", "io.argosy.archive.s3")
                 .check(CLASSES);
     }
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The two jars that applications get. The POM puts them on the class path, in place of the modules. */
 @ArgosyTest
@@ -62,6 +63,14 @@ final class PackedJarsIT {
                     .isEmpty();
             assertThat(text(jar, "META-INF/LICENSE")).contains("Apache License");
             assertThat(text(jar, "META-INF/NOTICE.txt")).contains("The Netty Project");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {ArgosyClient.class, ArgosyCluster.class})
+    void awsSdkIsNotPacked(Class<?> member) throws Exception {
+        try (ZipFile jar = jarOf(member)) {
+            assertThat(files(jar)).isNotEmpty().noneMatch(file -> file.matches(".*(awssdk|archive/s3).*"));
         }
     }
 

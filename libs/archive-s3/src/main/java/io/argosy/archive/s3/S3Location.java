@@ -1,0 +1,40 @@
+package io.argosy.archive.s3;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A bucket and a key prefix.
+ *
+ * @param prefix empty, or ending with a slash
+ */
+record S3Location(String bucket, String prefix) {
+
+    private static final Pattern URL = Pattern.compile("(?i)s3://([a-z0-9][a-z0-9._-]{1,254})(/[^?#\\p{Cntrl}]*)?");
+
+    /** Parses a URL. As in the AWS CLI, the prefix is literal text without percent escapes. */
+    static S3Location parse(String url) {
+        Matcher parts = URL.matcher(url);
+        if (!parts.matches()) {
+            // The URL is not quoted, because a common mistake is to put credentials into it.
+            throw new IllegalArgumentException("Invalid backup URL: write it as s3://BUCKET or s3://BUCKET/PREFIX,"
+                    + " without a server address, credentials or parameters.");
+        }
+        StringBuilder prefix = new StringBuilder();
+        for (String segment : (parts.group(2) == null ? "" : parts.group(2)).split("/", -1)) {
+            if (segment.equals(".") || segment.equals("..")) {
+                throw new IllegalArgumentException(
+                        "Invalid backup URL '" + url + "': the prefix must not contain '" + segment + "'.");
+            }
+            if (!segment.isEmpty()) {
+                prefix.append(segment).append('/');
+            }
+        }
+        return new S3Location(parts.group(1), prefix.toString());
+    }
+
+    @Override
+    public String toString() {
+        return "s3://" + bucket + "/" + prefix;
+    }
+}

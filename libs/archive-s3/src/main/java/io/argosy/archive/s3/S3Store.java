@@ -1,0 +1,253 @@
+package io.argosy.archive.s3;
+
+import io.argosy.archive.ObjectStore;
+import io.argosy.archive.StoreOptions;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.URI;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.AbortableInputStream;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+
+/** Stores objects in an S3 bucket. Credentials come from the default provider chain of the AWS SDK. */
+final class S3Store implements ObjectStore {
+
+    private static final int PAGE_KEYS_MAX = 1_000;
+    private static final int NOT_FOUND = 404;
+    private static final int CONFLICT = 409;
+    private static final int PRECONDITION_FAILED = 412;
+    private static final int RANGE_NOT_SATISFIABLE = 416;
+
+    private final S3Location location;
+    private final String createOnlyName;
+    private final String createOnlyValue;
+    private final S3Client client;
+
+    S3Store(S3Location location, StoreOptions options) throws IOException {
+        this.location = location;
+        String[] header = options.s3CreateOnlyHeader().split(":", 2);
+        this.createOnlyName = header[0];
+        this.createOnlyValue = header[1].strip();
+        try {
+            this.client = newClient(options);
+        } catch (SdkException e) {
+            throw new IOException(
+                    "cannot open " + location + "; check that the S3 region is configured: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public boolean create(String key, byte[] content) throws IOException {
+        PutObjectRequest request = PutObjectRequest.builder()
+                .bucket(location.bucket())
+                .key(location.prefix() + key)
+                .contentMD5(md5Of(content))
+                .overrideConfiguration(override -> override.putHeader(createOnlyName, createOnlyValue))
+                .build();
+        try {
+            // Unlike RequestBody.fromBytes, this does not copy the content.
+            client.putObject(
+                    request,
+                    RequestBody.fromContentProvider(
+                            () -> new ByteArrayInputStream(content), content.length, "application/octet-stream"));
+            return true;
+        } catch (SdkException e) {
+            // Amazon S3 responds with 409 while a competing upload is in flight, other stores if the key exists.
+            if (statusOf(e) == PRECONDITION_FAILED
+                    || (statusOf(e) == CONFLICT && get(key, 0, 1).isPresent())) {
+                return false;
+            }
+            throw failure("write", key, e);
+        }
+    }
+
+    @Override
+    public Optional<byte[]> get(String key, long position, int length) throws IOException {
+        GetObjectRequest request = GetObjectRequest.builder()
+                .bucket(location.bucket())
+                .key(location.prefix() + key)
+                .range("bytes=" + position + "-" + (position + length - 1))
+                .build();
+        try {
+            // The request's deadline also covers the body, because the body is read inside the call.
+            return Optional.of(client.getObject(request, (response, body) -> read(response, body, position, length)));
+        } catch (SdkException e) {
+            if (statusOf(e) == RANGE_NOT_SATISFIABLE) {
+                return Optional.of(new byte[0]);
+            }
+            if (isNoSuchKey(e)) {
+                return Optional.empty();
+            }
+            throw failure("read", key, e);
+        }
+    }
+
+    @Override
+    public List<ListedObject> list(String directory, String afterKey, int limit) throws IOException {
+        ListObjectsV2Request.Builder request = listRequest(directory).maxKeys(Math.min(limit, PAGE_KEYS_MAX));
+        if (!afterKey.isEmpty()) {
+            request.startAfter(location.prefix() + afterKey);
+        }
+        try {
+            List<ListedObject> objects = new ArrayList<>();
+            for (ListObjectsV2Response page : client.listObjectsV2Paginator(request.build())) {
+                page.contents().stream()
+                        // Some tools represent a directory as an empty object.
+                        .filter(object -> !object.key().endsWith("/"))
+                        .limit(limit - objects.size())
+                        .forEach(object -> objects.add(new ListedObject(
+                                object.key().substring(location.prefix().length()), object.size())));
+                if (objects.size() == limit) {
+                    break;
+                }
+            }
+            return objects;
+        } catch (SdkException e) {
+            throw failure("list", directory, e);
+        }
+    }
+
+    @Override
+    public List<String> listDirectories(String directory) throws IOException {
+        int start = location.prefix().length() + directory.length();
+        try {
+            return client.listObjectsV2Paginator(listRequest(directory).build()).commonPrefixes().stream()
+                    .map(common -> common.prefix().substring(start, common.prefix().length() - 1))
+                    .sorted()
+                    .toList();
+        } catch (SdkException e) {
+            throw failure("list", directory, e);
+        }
+    }
+
+    @Override
+    public void delete(String key) throws IOException {
+        try {
+            client.deleteObject(request -> request.bucket(location.bucket()).key(location.prefix() + key));
+        } catch (SdkException e) {
+            if (!isNoSuchKey(e)) {
+                throw failure("delete", key, e);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+
+    @Override
+    public String toString() {
+        return location.toString();
+    }
+
+    private static S3Client newClient(StoreOptions options) {
+        Optional<URI> endpoint = options.s3Endpoint().map(URI::create);
+        Apache5HttpClient.Builder http = Apache5HttpClient.builder();
+        if (endpoint.filter(uri -> uri.getHost().matches("localhost|127(\\.\\d+){3}|\\[::1]"))
+                .isPresent()) {
+            // A proxy would connect to its own loopback address instead of ours.
+            http.proxyConfiguration(ProxyConfiguration.builder()
+                    .useSystemPropertyValues(false)
+                    .useEnvironmentVariableValues(false)
+                    .build());
+        }
+        S3ClientBuilder builder = S3Client.builder()
+                .httpClientBuilder(http)
+                .overrideConfiguration(override -> override.apiCallTimeout(options.requestTimeout()))
+                .forcePathStyle(options.s3PathStyle())
+                // Several compatible stores reject the SDK's checksum trailers. Content-MD5 protects uploads instead.
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false));
+        endpoint.ifPresent(builder::endpointOverride);
+        // A compatible server usually has no regions, and the SDK would ask the EC2 metadata service for one.
+        options.s3Region()
+                .or(() -> endpoint.map(uri -> System.getenv().getOrDefault("AWS_REGION", "us-east-1")))
+                .map(Region::of)
+                .ifPresent(builder::region);
+        return builder.build();
+    }
+
+    private static byte[] read(GetObjectResponse response, AbortableInputStream body, long position, int length)
+            throws IOException {
+        if (position > 0 && response.contentRange() == null) {
+            throw new IOException("the server ignores the Range header");
+        }
+        byte[] bytes;
+        if (response.contentLength() == null) {
+            bytes = body.readNBytes(length);
+        } else {
+            bytes = new byte[(int) Math.min(length, response.contentLength())];
+            if (body.readNBytes(bytes, 0, bytes.length) < bytes.length) {
+                throw new EOFException("the response ended early");
+            }
+        }
+        if (body.read() >= 0) {
+            body.abort();
+        }
+        return bytes;
+    }
+
+    private ListObjectsV2Request.Builder listRequest(String directory) {
+        return ListObjectsV2Request.builder()
+                .bucket(location.bucket())
+                .prefix(location.prefix() + directory)
+                .delimiter("/");
+    }
+
+    private static int statusOf(SdkException failure) {
+        return failure instanceof AwsServiceException response ? response.statusCode() : 0;
+    }
+
+    /** A missing bucket or a proxy's error page also has the status 404, but says nothing about the object. */
+    private static boolean isNoSuchKey(SdkException failure) {
+        return failure instanceof AwsServiceException response
+                && response.statusCode() == NOT_FOUND
+                && response.awsErrorDetails() != null
+                && "NoSuchKey".equals(response.awsErrorDetails().errorCode());
+    }
+
+    private IOException failure(String action, String key, SdkException cause) {
+        String reason = String.valueOf(cause.getMessage());
+        if (cause instanceof AwsServiceException response
+                && response.awsErrorDetails() != null
+                && response.awsErrorDetails().errorCode() != null) {
+            reason = response.awsErrorDetails().errorCode() + ": " + reason;
+        } else if (reason.startsWith("Unable to load credentials")) {
+            // The SDK's message lists every provider of the chain, in about 2,000 characters.
+            reason = "no AWS credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a"
+                    + " profile, an instance role or a web identity";
+        }
+        return new IOException("cannot " + action + " " + location + key + ": " + reason, cause);
+    }
+
+    private static String md5Of(byte[] content) {
+        try {
+            return Base64.getEncoder()
+                    .encodeToString(MessageDigest.getInstance("MD5").digest(content));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("this JVM lacks MD5", e);
+        }
+    }
+}
