@@ -36,7 +36,19 @@ class ArchitectureIT {
             .importPackages("io.argosy");
 
     @ParameterizedTest
-    @ValueSource(strings = {"archive", "server", "wire", "raft", "client", "admin", "console", "namesrv", "broker", "embedded"})
+    @ValueSource(
+            strings = {
+                "archive",
+                "server",
+                "wire",
+                "raft",
+                "client",
+                "admin",
+                "console",
+                "namesrv",
+                "broker",
+                "embedded"
+            })
     void moduleKnowsOnlyWhatItMay(String module) {
         String[] forbidden = ALLOWED.keySet().stream()
                 .filter(other -> !other.equals(module))

@@ -57,7 +57,9 @@ class GoldenArchiveTest {
         }
         List<String> lines = new ArrayList<>();
         for (String key : store.keys()) {
-            lines.add(key + " " + Base64.getEncoder().encodeToString(store.get(key, 0, 100_000).orElseThrow()));
+            lines.add(key + " "
+                    + Base64.getEncoder()
+                            .encodeToString(store.get(key, 0, 100_000).orElseThrow()));
         }
         if ("write".equals(System.getProperty("argosy.golden")) && !Files.exists(GOLDEN)) {
             Files.write(GOLDEN, lines);

@@ -132,7 +132,8 @@ final class S3Store implements ObjectStore {
         int start = location.prefix().length() + directory.length();
         try {
             return client.listObjectsV2Paginator(listRequest(directory).build()).commonPrefixes().stream()
-                    .map(common -> common.prefix().substring(start, common.prefix().length() - 1))
+                    .map(common ->
+                            common.prefix().substring(start, common.prefix().length() - 1))
                     .sorted()
                     .toList();
         } catch (SdkException e) {

@@ -19,7 +19,14 @@ class S3LocationTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"s3:", "s3://", "s3:/acme", "s3://id:secret@acme", "s3://host:9000/acme", "s3://acme/a?b", "s3://acme/../a"
+            strings = {
+                "s3:",
+                "s3://",
+                "s3:/acme",
+                "s3://id:secret@acme",
+                "s3://host:9000/acme",
+                "s3://acme/a?b",
+                "s3://acme/../a"
             })
     void invalidUrlIsRejectedWithoutPrintingCredentials(String url) {
         assertThatThrownBy(() -> ObjectStores.validate(url))

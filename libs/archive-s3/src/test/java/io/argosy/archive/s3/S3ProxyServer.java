@@ -58,14 +58,22 @@ public final class S3ProxyServer implements AutoCloseable {
         Files.createDirectories(buckets.resolve(BUCKET));
         Properties settings = new Properties();
         settings.putAll(Map.of(
-                "s3proxy.endpoint", "http://127.0.0.1:0",
-                "s3proxy.authorization", "aws-v2-or-v4",
-                "s3proxy.identity", ACCESS_KEY,
-                "s3proxy.credential", SECRET_KEY,
-                "jclouds.provider", "filesystem-nio2",
-                "jclouds.identity", ACCESS_KEY,
-                "jclouds.credential", SECRET_KEY,
-                "jclouds.filesystem.basedir", buckets.toString()));
+                "s3proxy.endpoint",
+                "http://127.0.0.1:0",
+                "s3proxy.authorization",
+                "aws-v2-or-v4",
+                "s3proxy.identity",
+                ACCESS_KEY,
+                "s3proxy.credential",
+                SECRET_KEY,
+                "jclouds.provider",
+                "filesystem-nio2",
+                "jclouds.identity",
+                ACCESS_KEY,
+                "jclouds.credential",
+                SECRET_KEY,
+                "jclouds.filesystem.basedir",
+                buckets.toString()));
         Path settingsFile = directory.resolve("s3proxy.properties");
         try (OutputStream out = Files.newOutputStream(settingsFile)) {
             settings.store(out, null);
@@ -112,13 +120,20 @@ public final class S3ProxyServer implements AutoCloseable {
     /** Returns the environment variables with which another process can use the server. */
     public Map<String, String> environment() {
         return Map.of(
-                "AWS_ACCESS_KEY_ID", ACCESS_KEY,
-                "AWS_SECRET_ACCESS_KEY", SECRET_KEY,
-                "AWS_SESSION_TOKEN", "",
-                "AWS_REGION", REGION,
-                "AWS_EC2_METADATA_DISABLED", "true",
-                "AWS_CONFIG_FILE", absentFile(),
-                "AWS_SHARED_CREDENTIALS_FILE", absentFile());
+                "AWS_ACCESS_KEY_ID",
+                ACCESS_KEY,
+                "AWS_SECRET_ACCESS_KEY",
+                SECRET_KEY,
+                "AWS_SESSION_TOKEN",
+                "",
+                "AWS_REGION",
+                REGION,
+                "AWS_EC2_METADATA_DISABLED",
+                "true",
+                "AWS_CONFIG_FILE",
+                absentFile(),
+                "AWS_SHARED_CREDENTIALS_FILE",
+                absentFile());
     }
 
     /** Returns the process ID, with which a test can pause the server. */
@@ -150,11 +165,16 @@ public final class S3ProxyServer implements AutoCloseable {
     /** System properties come first in the SDK's chain, so no other source of credentials is consulted. */
     private void setCredentials() {
         Map.of(
-                        "aws.accessKeyId", ACCESS_KEY,
-                        "aws.secretAccessKey", SECRET_KEY,
-                        "aws.disableEc2Metadata", "true",
-                        "aws.configFile", absentFile(),
-                        "aws.sharedCredentialsFile", absentFile())
+                        "aws.accessKeyId",
+                        ACCESS_KEY,
+                        "aws.secretAccessKey",
+                        SECRET_KEY,
+                        "aws.disableEc2Metadata",
+                        "true",
+                        "aws.configFile",
+                        absentFile(),
+                        "aws.sharedCredentialsFile",
+                        absentFile())
                 .forEach((name, value) ->
                         replacedProperties.put(name, Optional.ofNullable(System.setProperty(name, value))));
     }

@@ -15,6 +15,8 @@ import picocli.CommandLine.Command;
             BackupSettingsCommands.Reset.class,
             BackupHandOverCommand.class,
             PromoteCommand.class,
+            BackupVerifyCommand.class,
+            BackupKeygenCommand.class,
         },
         footer = "argosy backup status")
 public final class BackupCommand extends ParentCommand {}

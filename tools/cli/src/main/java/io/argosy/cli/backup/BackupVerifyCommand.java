@@ -1,0 +1,88 @@
+package io.argosy.cli.backup;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.ObjectStore;
+import io.argosy.archive.VerificationReport;
+import io.argosy.cli.output.OfflineCommand;
+import io.argosy.cli.output.ProgressLine;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code argosy backup verify}: checks a backup in its store. */
+@Command(
+        name = "verify",
+        description = {
+            "Checks a backup and lists its restorable periods. Needs read access to the store, but no broker.",
+            "Checks the journal, and the presence and size of every object. Exits with code 5 if an object is damaged"
+                    + " or missing."
+        },
+        footer = {
+            "argosy backup verify --from file:/mnt/backup",
+            "argosy backup verify --from s3://acme-backup/prod --key-file backup.key --read"
+        })
+final class BackupVerifyCommand extends OfflineCommand implements Callable<Integer> {
+
+    @Mixin
+    private final BackupStoreOptions source = new BackupStoreOptions();
+
+    @Option(names = "--broker-group", paramLabel = "NAME", description = "Check only this broker group")
+    private Optional<String> brokerGroup = Optional.empty();
+
+    @Option(names = "--read", description = "Also download every object and check its hash")
+    private boolean read;
+
+    @Override
+    public Integer call() {
+        List<VerifiedBackup> backups = new ArrayList<>();
+        try (ObjectStore store = source.open()) {
+            ArchiveKeys keys = source.keys();
+            for (String group : groupsIn(store)) {
+                backups.add(new VerifiedBackup(group, read, verify(new Archive(store, keys, group), group)));
+            }
+        } catch (IOException e) {
+            throw CommandFailure.failed(String.valueOf(e.getMessage()));
+        }
+        common.output()
+                .list(
+                        "BackupVerification",
+                        backups.stream().map(VerifiedBackup::json).toList(),
+                        () -> VerifiedBackup.text(backups));
+        return backups.stream().allMatch(backup -> backup.report().isIntact()) ? CliExitCodes.OK : CliExitCodes.PARTIAL;
+    }
+
+    private List<String> groupsIn(ObjectStore store) throws IOException {
+        List<String> groups = Archive.groups(store);
+        if (groups.isEmpty()) {
+            throw CommandFailure.failed(source.url() + " holds no backup. Pass the same location as in backup.url.");
+        }
+        if (brokerGroup.isPresent() && !groups.contains(brokerGroup.get())) {
+            throw CommandFailure.failed(source.url() + " holds no backup of the broker group '" + brokerGroup.get()
+                    + "', only of: " + String.join(", ", groups));
+        }
+        return brokerGroup.map(List::of).orElse(groups);
+    }
+
+    private VerificationReport verify(Archive archive, String group) throws IOException {
+        try (ProgressLine progress =
+                new ProgressLine("journal records and checkpoints of " + group, common.progress())) {
+            return archive.verify(read, (timeline, done, total) -> {
+                progress.add(1);
+                // A log has no progress line, so it gets a note for each tenth of a long verification.
+                if (common.progress().isEmpty()
+                        && progress.elapsed().toSeconds() >= 5
+                        && 10 * done / total > 10 * (done - 1) / total) {
+                    common.note(group + ": checked " + 100 * done / total + " % of the timeline " + timeline);
+                }
+            });
+        }
+    }
+}

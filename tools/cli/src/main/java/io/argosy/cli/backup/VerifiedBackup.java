@@ -1,0 +1,124 @@
+package io.argosy.cli.backup;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.archive.Gap;
+import io.argosy.archive.JournalHead;
+import io.argosy.archive.RestorablePeriod;
+import io.argosy.archive.VerificationReport;
+import io.argosy.archive.VerificationReport.Problem;
+import io.argosy.archive.VerificationReport.VerifiedTimeline;
+import io.argosy.cli.output.TerminalTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The result of {@code argosy backup verify} for one broker group, as text and JSON.
+ *
+ * @param contentsRead whether the objects were downloaded
+ */
+record VerifiedBackup(String brokerGroup, boolean contentsRead, VerificationReport report) {
+
+    private record Row(String brokerGroup, JournalHead head, Optional<RestorablePeriod> period) {}
+
+    private static final OutputFields<Row> COLUMNS = new OutputFields<Row>()
+            .column("GROUP", Row::brokerGroup)
+            .column(
+                    "RESTORABLE FROM",
+                    row -> row.period()
+                            .map(period -> period.from().time().toString())
+                            .orElse("-"))
+            .column(
+                    "TO",
+                    row -> row.period()
+                            .map(period -> period.to().time().toString())
+                            .orElse("-"))
+            .column("STATE", row -> row.head().seal().isPresent() ? "sealed" : "open")
+            .column("TIMELINE", row -> row.head().timeline().toString());
+
+    /** Returns a table of the restorable periods, followed by the gaps, the damage and a summary of each group. */
+    static String text(List<VerifiedBackup> backups) {
+        List<Row> rows = backups.stream().flatMap(VerifiedBackup::rows).toList();
+        StringBuilder text = new StringBuilder(rows.isEmpty() ? "" : TerminalTable.of(COLUMNS, rows));
+        for (VerifiedBackup backup : backups) {
+            backup.findings().forEach(line -> text.append("%s: %s%n".formatted(backup.brokerGroup(), line)));
+        }
+        return text.toString();
+    }
+
+    ObjectNode json() {
+        ObjectNode json = JsonDocuments.object()
+                .put("brokerGroup", brokerGroup)
+                .put("intact", report.isIntact())
+                .put("contentsRead", contentsRead)
+                .put("damagedObjects", report.problemCount());
+        ArrayNode damage = json.putArray("damage");
+        for (Problem problem : report.problems()) {
+            damage.addObject()
+                    .put("key", problem.key())
+                    .put("problem", problem.problem())
+                    .put("affects", problem.affects());
+        }
+        ArrayNode timelines = json.putArray("timelines");
+        report.timelines().forEach(timeline -> describe(timeline, timelines.addObject()));
+        return json;
+    }
+
+    private static void describe(VerifiedTimeline timeline, ObjectNode json) {
+        JournalHead head = timeline.head();
+        json.put("id", head.timeline().toString())
+                .put("sealed", head.seal().isPresent())
+                .put("sizeBytes", head.sizeBytes())
+                .put("checkpoints", head.checkpoints().size())
+                .put("checkedObjects", timeline.objects());
+        head.parent()
+                .ifPresent(parent ->
+                        json.put("parent", parent.timeline().toString()).put("forkIndex", parent.index()));
+        ArrayNode periods = json.putArray("restorable");
+        for (RestorablePeriod period : timeline.periods()) {
+            periods.addObject()
+                    .put("from", period.from().time().toString())
+                    .put("to", period.to().time().toString());
+        }
+        ArrayNode gaps = json.putArray("gaps");
+        for (Gap gap : head.gaps()) {
+            gaps.addObject()
+                    .put("from", gap.last().time().toString())
+                    .put("to", gap.resumeAfter().time().toString());
+        }
+    }
+
+    private Stream<Row> rows() {
+        return report.timelines().stream()
+                .flatMap(timeline -> timeline.periods().isEmpty()
+                        ? Stream.of(new Row(brokerGroup, timeline.head(), Optional.empty()))
+                        : timeline.periods().stream()
+                                .map(period -> new Row(brokerGroup, timeline.head(), Optional.of(period))));
+    }
+
+    private List<String> findings() {
+        List<String> lines = new ArrayList<>();
+        report.timelines().stream()
+                .flatMap(timeline -> timeline.head().gaps().stream())
+                .distinct()
+                .forEach(gap -> lines.add("the backup has a gap from "
+                        + gap.last().time() + " to " + gap.resumeAfter().time()));
+        report.problems().forEach(problem -> lines.add("the object " + problem));
+        if (report.isIntact()) {
+            long objects = report.timelines().stream()
+                    .mapToLong(VerifiedTimeline::objects)
+                    .sum();
+            lines.add("no damage found in " + TextFormatting.count(objects, "object")
+                    + (contentsRead ? "" : "; add --read to check their contents"));
+        } else {
+            lines.add("DAMAGED: " + TextFormatting.count(report.problemCount(), "object")
+                    + (report.problemCount() > report.problems().size() ? ", not all of which are listed" : ""));
+        }
+        return lines;
+    }
+}

@@ -1,0 +1,102 @@
+package io.argosy.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.DirectoryStore;
+import io.argosy.archive.SampleArchive;
+import io.argosy.cli.Run;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BackupVerifyCommandTest {
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void intactBackupListsItsPeriodsAndGaps() throws IOException {
+        sample("g1", ArchiveKeys.NONE).fill();
+        sample("g2", ArchiveKeys.NONE).append(3);
+
+        Run run = verify();
+
+        assertThat(run.code()).as(run.err()).isZero();
+        assertThat(run.out())
+                .containsPattern("g1 +2026-12-25T14:00:45Z +2026-12-25T14:01:10Z +open +" + SampleArchive.CHILD)
+                .containsPattern("g2 +- +- +open")
+                .containsOnlyOnce("g1: the backup has a gap from 2026-12-25T14:00:30Z to 2026-12-25T14:00:40Z")
+                .contains("g2: no damage found in 4 objects; add --read");
+        assertThat(verify("--broker-group", "g2").out()).doesNotContain("g1");
+    }
+
+    @Test
+    void alteredChunkIsNamedWithItsPeriodAndExitsWithFive() throws IOException {
+        sample("g1", ArchiveKeys.NONE).append(10).checkpoint(5, 1).append(20);
+        String key = new DirectoryStore(store())
+                .list("g1/" + SampleArchive.TIMELINE + "/log/", "", 2)
+                .get(1)
+                .key();
+        byte[] bytes = Files.readAllBytes(store().resolve(key));
+        bytes[100] ^= 1;
+        Files.write(store().resolve(key), bytes);
+
+        Run text = verify("--read");
+        Run json = verify("--read", "-o", "json");
+
+        assertThat(text.code()).isEqualTo(5);
+        assertThat(text.out())
+                .contains(key, "affects entries 11 to 20, from 2026-12-25T14:00:10Z to 2026-12-25T14:00:20Z");
+        assertThat(json.code()).isEqualTo(5);
+        JsonNode group = json.json().at("/items/0");
+        assertThat(group.at("/damage/0/key").asText()).isEqualTo(key);
+        assertThat(group.at("/timelines/0/restorable/0/to").asText()).isEqualTo("2026-12-25T14:00:09.999Z");
+    }
+
+    @Test
+    void generatedKeyIsPrivateIsNeverOverwrittenAndIsNeededToVerify() throws IOException {
+        Path file = directory.resolve("backup.key");
+        assertThat(Run.of("backup", "keygen", file.toString()).code()).isZero();
+        sample("g1", ArchiveKeys.load(file)).append(3);
+
+        assertThat(Run.of("backup", "keygen", file.toString()).err()).contains("already exists");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                .isEqualTo("rw-------");
+        assertThat(verify("--key-file", file.toString(), "--read").code()).isZero();
+        Run withoutKey = verify();
+        assertThat(withoutKey.code()).isEqualTo(1);
+        assertThat(withoutKey.err()).contains(ArchiveKeys.load(file).newestKeyId(), "no key file");
+    }
+
+    @Test
+    void wrongLocationIsAnErrorAndNotAnIntactBackup() throws IOException {
+        Run empty = verify();
+        sample("g1", ArchiveKeys.NONE);
+
+        assertThat(empty.code()).isEqualTo(1);
+        assertThat(empty.err()).contains("holds no backup");
+        assertThat(verify("--broker-group", "g9").err()).contains("'g9', only of: g1");
+        Run scheme = Run.of("backup", "verify", "--from", "ftp://localhost/backup");
+        assertThat(scheme.code()).isEqualTo(2);
+        assertThat(scheme.err()).contains("supports: file, s3");
+    }
+
+    private Path store() {
+        return directory.resolve("store");
+    }
+
+    private SampleArchive sample(String group, ArchiveKeys keys) throws IOException {
+        return new SampleArchive(new DirectoryStore(store()), keys, group, directory);
+    }
+
+    private Run verify(String... options) {
+        return Run.of(Stream.concat(Stream.of("backup", "verify", "--from", store().toString()), Stream.of(options))
+                .toArray(String[]::new));
+    }
+}
