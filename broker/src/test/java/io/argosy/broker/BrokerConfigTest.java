@@ -57,7 +57,8 @@ final class BrokerConfigTest {
 
     @Test
     void fileInTheDeploymentGuideListensOnTheNetwork() throws IOException {
-        BrokerConfig config = config(yamlBlock("deploy.md", "group: g1"));
+        BrokerConfig config =
+                config(yamlBlock("deploy.md", "# Use this file on every host. 'argosy broker"), "self=mq1");
 
         assertThat(config.replicas()).hasSize(3);
         assertThat(config.listen().client()).isEqualTo(new HostPort("0.0.0.0", 10911));

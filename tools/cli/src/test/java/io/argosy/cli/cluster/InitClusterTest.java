@@ -48,6 +48,18 @@ final class InitClusterTest {
     }
 
     @Test
+    void theDeploymentGuideShowsTheFilesAsTheyAreWritten() throws IOException {
+        init("--hosts", "mq1,mq2,mq3");
+
+        String written = Files.readString(out().resolve("broker-g1.yaml"))
+                .replaceFirst("bootstrap.at: .*", "bootstrap.at: 2027-01-15T09:00:00Z");
+        for (String page : new String[] {"operate/deploy.md", "zh/operate/deploy.md"}) {
+            assertThat(Files.readString(Path.of("../../docs", page)))
+                    .contains(written, Files.readString(out().resolve("namesrv.yaml")));
+        }
+    }
+
+    @Test
     void anAdditionalGroupGetsOnlyItsOwnFile() {
         Run run = init("--hosts", "mq4:2000,mq5:2000", "--group", "g2", "--name-servers", "mq1, mq2:9000");
 
