@@ -3,6 +3,7 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.util.function.Consumer;
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ClusterReadiness.ReplicaState;
 import io.argosy.broker.state.feature.Feature;
@@ -81,11 +82,18 @@ final class TestCluster extends ProcessCluster {
     }
 
     static TestCluster start(String name, int replicas, Map<String, String> environment) {
+        return start(name, replicas, environment, unstarted -> {});
+    }
+
+    /** @param configure runs before the first start, and may write the replicas' configuration files */
+    static TestCluster start(
+            String name, int replicas, Map<String, String> environment, Consumer<TestCluster> configure) {
         Path folder = Path.of(required("argosy.work")).resolve(name);
         RunDirectoryCleaner.delete(folder);
         int featureLevelMin = environment.containsKey("CHAOS_RELEASE") ? 0 : Feature.LEVEL_SUPPORTED;
         TestCluster cluster = new TestCluster(folder, claimPorts(), replicas, featureLevelMin, environment);
         try {
+            configure.accept(cluster);
             cluster.start();
         } catch (RuntimeException e) {
             cluster.close();

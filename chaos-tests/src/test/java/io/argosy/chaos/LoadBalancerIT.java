@@ -1,0 +1,438 @@
+package io.argosy.chaos;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.util.OptionalInt;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.chaos.ClassicClient.Line;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ConsumeResult;
+import io.argosy.client.Message;
+import io.argosy.client.PullConsumer;
+import io.argosy.embedded.PortBlockReservation;
+import io.argosy.raft.RaftConfig.ElectionTiming;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.rocketmq.client.apis.message.MessageView;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Producers and consumers of all three kinds reach a broker group only through HAProxy, while the leader is killed ten
+ * times. HAProxy runs with the configuration in {@code docs/operate/load-balancer.md}.
+ */
+@Timeout(900)
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason = "SKIPPED: SharedAddressTest covers a shared address with a simple proxy; run it with"
+                + " scripts/verify.sh -Dargosy.long=true")
+class LoadBalancerIT {
+
+    private static final int KILLS = Integer.getInteger("argosy.kills", 10);
+    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String TOPIC = "balanced";
+    private static final int QUEUES = 4;
+
+    /** The address from which HAProxy connects to the replicas, and its form in {@code /proc/net/tcp}. */
+    private static final String BALANCER_SOURCE = "127.0.0.2";
+
+    private static final String BALANCER_SOURCE_HEX = "0200007F";
+    private static final String ESTABLISHED = "01";
+
+    /** One successful operation of a client: the body that it sent or received, and when. */
+    private record Progress(String body, long nanos) {}
+
+    /** The progress of the clients in this process, by the client's name. */
+    private final Map<String, Queue<Progress>> progress = new ConcurrentHashMap<>();
+
+    private final Queue<String> failures = new ConcurrentLinkedQueue<>();
+    private final Deque<AutoCloseable> running = new ArrayDeque<>();
+    private final ScheduledExecutorService senders = Executors.newScheduledThreadPool(3);
+    private final ScheduledExecutorService receivers = Executors.newScheduledThreadPool(2);
+
+    @TempDir
+    Path folder;
+
+    @AfterEach
+    void stop() throws Exception {
+        senders.shutdownNow();
+        receivers.shutdownNow();
+        closeRunning();
+    }
+
+    private void closeRunning() throws Exception {
+        if (!running.isEmpty()) {
+            try {
+                running.pop().close();
+            } finally {
+                closeRunning();
+            }
+        }
+    }
+
+    private <T extends AutoCloseable> T started(T resource) {
+        running.push(resource);
+        return resource;
+    }
+
+    @Test
+    void clientsPauseAtMostFiveSecondsWithLeastConnections() throws Exception {
+        killLeaders("balance leastconn", LoadBalancerIT::hostsKeys);
+    }
+
+    @Test
+    void clientsPauseAtMostFiveSecondsWithSourceAffinity() throws Exception {
+        killLeaders("balance source\n    hash-type consistent", LoadBalancerIT::replicasKeys);
+    }
+
+    private void killLeaders(String algorithm, AddressKeys keys) throws Exception {
+        HaProxy.program();
+        int port = started(PortBlockReservation.take(1)).ports().namesrv();
+        String address = "127.0.0.1:" + port;
+        TestCluster cluster = started(TestCluster.start(
+                "load-balancer",
+                3,
+                Map.of(
+                        "ARGOSY_LOG_FORMAT", "json",
+                        "ARGOSY_RAFT_ELECTION_MIN", ElectionTiming.DEFAULT.electionMin().toMillis() + "ms",
+                        "ARGOSY_RAFT_ELECTION_MAX", ElectionTiming.DEFAULT.electionMax().toMillis() + "ms"),
+                unstarted -> configure(unstarted, address, keys)));
+        started(HaProxy.start(documentedConfiguration(cluster, address, algorithm), port, folder));
+        Path secret = Files.writeString(folder.resolve("user.secret"), "the-secret-of-root");
+        cluster.argosy("user", "create", "root", "--superuser", "--secret-from", secret.toString());
+        cluster.argosy("topic", "create", TOPIC, "--queues", Integer.toString(QUEUES));
+        startArgosyClients(address, Files.readString(secret));
+        startGrpcClients(address);
+        RemotingClients remoting = startRemotingClients(address);
+        awaitProgressAfter(System.nanoTime(), remoting);
+
+        long beginNanos = System.nanoTime();
+        for (int kill = 0; kill < KILLS; kill++) {
+            // Clients collect on a replica that is never killed, so make that replica the leader for every other kill.
+            int busiest = busiestReplica(cluster);
+            if (kill % 2 == 0 && !cluster.leads(busiest)) {
+                await().atMost(PATIENCE)
+                        .until(() -> cluster.argosyResult("raft", "transfer", "--to", Integer.toString(busiest))
+                                        .exitCode() == 0 || cluster.leads(busiest));
+            }
+            int leader = await().atMost(PATIENCE)
+                    .until(() -> IntStream.rangeClosed(1, 3).filter(cluster::leads).findFirst(), OptionalInt::isPresent)
+                    .orElseThrow();
+            cluster.kill(leader);
+            awaitProgressAfter(System.nanoTime(), remoting);
+            cluster.restart(leader);
+        }
+        long endNanos = System.nanoTime();
+        awaitProgressAfter(endNanos, remoting);
+
+        Map<String, Duration> pauses = new TreeMap<>();
+        timelines(remoting)
+                .forEach((name, events) -> pauses.merge(
+                        clientOf(name), longestPause(events, beginNanos), (a, b) -> a.compareTo(b) > 0 ? a : b));
+        System.out.println("longest pauses in " + KILLS + " leader kills with " + algorithm.lines().toList() + ":");
+        pauses.forEach((client, pause) -> System.out.println("  " + client + ": " + pause.toMillis() + " ms"));
+        System.out.println("failed operations: " + failures.size() + " " + Set.copyOf(failures));
+        assertThat(pauses).allSatisfy((client, pause) -> assertThat(pause).as(client).isLessThanOrEqualTo(PAUSE_MAX));
+        assertEveryConsumerGotEveryMessage(remoting);
+        assertLogsAreJson(cluster);
+    }
+
+    /** One of the two documented ways to configure a shared address. */
+    private interface AddressKeys {
+        List<String> of(TestCluster cluster, int replica, String address);
+    }
+
+    private static List<String> hostsKeys(TestCluster cluster, int replica, String address) {
+        String hosts = IntStream.rangeClosed(1, 3).mapToObj(cluster::replicaAddress).collect(Collectors.joining(", "));
+        return List.of("hosts: [" + hosts + "]", "self: " + replica, "advertisedClientAddress: " + address);
+    }
+
+    private static List<String> replicasKeys(TestCluster cluster, int replica, String address) {
+        int port = cluster.replicaPort(replica);
+        List<String> keys = new ArrayList<>(List.of(
+                "replica: " + replica,
+                "client.port: " + port,
+                "peer.port: " + (port + 1),
+                "admin.port: " + (port + 2),
+                "ops.port: " + (port + 3),
+                "replicas:"));
+        for (int id = 1; id <= 3; id++) {
+            keys.add("  " + id + ": {client: " + address + ", peer: 127.0.0.1:" + (cluster.replicaPort(id) + 1)
+                    + ", admin: 127.0.0.1:" + (cluster.replicaPort(id) + 2) + "}");
+        }
+        return keys;
+    }
+
+    private static void configure(TestCluster cluster, String address, AddressKeys keys) {
+        try {
+            Files.createDirectories(cluster.folder());
+            for (int id = 1; id <= 3; id++) {
+                List<String> lines = new ArrayList<>(keys.of(cluster, id, address));
+                lines.add("dataFolder: " + cluster.replicaFolder(id));
+                lines.add("secretFile: " + cluster.folder().resolve("cluster.secret"));
+                lines.add("namesrv: 127.0.0.1:" + (cluster.replicaPort(0) + 1));
+                Files.write(cluster.folder().resolve("broker-" + id + ".yaml"), lines);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String documentedConfiguration(TestCluster cluster, String address, String algorithm)
+            throws IOException {
+        String page = Files.readString(Path.of(TestCluster.required("argosy.home"), "docs/operate/load-balancer.md"));
+        int begin = page.indexOf('\n', page.indexOf("```haproxy")) + 1;
+        String text = page.substring(begin, page.indexOf("```", begin))
+                .stripIndent()
+                .replace("bind :10911", "bind " + address + "\n    source " + BALANCER_SOURCE)
+                .replace("balance leastconn", algorithm);
+        for (int id = 1; id <= 3; id++) {
+            text = text.replace(
+                    "mq" + id + ":10911 port 10914", cluster.replicaAddress(id) + " port " + (cluster.replicaPort(id) + 3));
+        }
+        assertThat(text).contains(algorithm).doesNotContain(":10911");
+        return text;
+    }
+
+    /** Returns the source address of each open connection to a replica's client port. */
+    private static List<String> connectionSources(TestCluster cluster, int replica) throws IOException {
+        String port = String.format(Locale.ROOT, ":%04X", cluster.replicaPort(replica));
+        List<String> sources = new ArrayList<>();
+        for (Path table : List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))) {
+            for (String row : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
+                String[] columns = row.strip().split("\\s+", -1);
+                if (columns[3].equals(ESTABLISHED) && columns[1].endsWith(port)) {
+                    int colon = columns[2].indexOf(':');
+                    sources.add(columns[2].substring(colon - BALANCER_SOURCE_HEX.length(), colon));
+                }
+            }
+        }
+        return sources;
+    }
+
+    /** Asserts that all clients are connected through the balancer, and returns the replica with the most of them. */
+    private static int busiestReplica(TestCluster cluster) throws IOException {
+        int busiest = 0;
+        int most = 0;
+        for (int id = 1; id <= 3; id++) {
+            List<String> sources = connectionSources(cluster, id);
+            assertThat(sources).allMatch(BALANCER_SOURCE_HEX::equals);
+            if (sources.size() > most) {
+                busiest = id;
+                most = sources.size();
+            }
+        }
+        assertThat(most).isPositive();
+        return busiest;
+    }
+
+    // ---- clients ----
+
+    private void startArgosyClients(String address, String secret) {
+        ArgosyClient client = started(ArgosyClient.builder()
+                .endpoints(address)
+                .accessKey("root", secret)
+                .build());
+        var producer = started(client.producer().build());
+        AtomicLong number = new AtomicLong();
+        repeat(senders, "Argosy producer", () -> {
+            String body = "argosy-" + number.incrementAndGet();
+            producer.send(Message.of(TOPIC, body.getBytes(UTF_8)));
+            return List.of(body);
+        });
+        repeat(senders, "ArgosyAdmin", () -> List.of(client.admin().describeTopic(TOPIC).orElseThrow().name()));
+        PullConsumer pull = started(client.pullConsumer("argosy-pull").build());
+        pull.subscribe(TOPIC);
+        repeat(
+                receivers,
+                "Argosy pull consumer",
+                () -> pull.poll(Duration.ofMillis(200)).stream()
+                        .map(message -> new String(message.body(), UTF_8))
+                        .toList());
+        Queue<Progress> pushed = timeline("Argosy push consumer");
+        started(client.pushConsumer("argosy-push")
+                .subscribe(TOPIC)
+                .listener(message -> {
+                    pushed.add(new Progress(new String(message.body(), UTF_8), System.nanoTime()));
+                    return ConsumeResult.SUCCESS;
+                })
+                .build());
+    }
+
+    private void startGrpcClients(String address) throws Exception {
+        RocketMqClientFactory clients = new RocketMqClientFactory(address, true);
+        var producer = started(clients.producer(TOPIC));
+        AtomicLong number = new AtomicLong();
+        repeat(senders, "gRPC producer", () -> {
+            String body = "grpc-" + number.incrementAndGet();
+            producer.send(RocketMqClientFactory.message(TOPIC, body));
+            return List.of(body);
+        });
+        var simple = started(clients.simpleConsumer("grpc-simple", TOPIC, Duration.ofSeconds(5)));
+        repeat(receivers, "gRPC simple consumer", () -> {
+            List<String> bodies = new ArrayList<>();
+            for (MessageView message : simple.receive(32, Duration.ofSeconds(10))) {
+                bodies.add(UTF_8.decode(message.getBody()).toString());
+                var unused = simple.ackAsync(message); // A lost acknowledgement only causes a redelivery.
+            }
+            return bodies;
+        });
+        Queue<Progress> pushed = timeline("gRPC push consumer");
+        started(clients.pushConsumer("grpc-push", TOPIC, message -> {
+            pushed.add(new Progress(UTF_8.decode(message.getBody()).toString(), System.nanoTime()));
+            return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
+        }));
+    }
+
+    /** The processes with {@code rocketmq-client} 4.9.8 and 5.3.3. */
+    private record RemotingClients(ClassicClient version4, ClassicClient version5) {}
+
+    /**
+     * Starts remoting clients with their default timeouts. Consumers of version 4 are left out, because they notice only
+     * a TCP reset, and HAProxy closes connections normally. The documentation states that limit.
+     */
+    private RemotingClients startRemotingClients(String address) {
+        ClassicClient version4 = started(ClassicClient.start("4.9.8", address, "timeout=3000", "pause=50"));
+        ClassicClient version5 = started(ClassicClient.start("5.3.3", address, "timeout=3000", "pause=50"));
+        version5.ask("consuming", "consume", "push", TOPIC);
+        version5.ask("consuming", "lite", "lite-pull", TOPIC);
+        version4.ask("loading", "load", "ordered", "producer", TOPIC);
+        version5.ask("loading", "load", "plain", "producer", TOPIC);
+        return new RemotingClients(version4, version5);
+    }
+
+    private Queue<Progress> timeline(String client) {
+        return progress.computeIfAbsent(client, first -> new ConcurrentLinkedQueue<>());
+    }
+
+    /**
+     * Runs a send 20 times a second, and a receive continuously, because a backlog would hide a consumer's pauses. A failed
+     * operation is no progress, so it lengthens the client's pause.
+     */
+    private void repeat(ScheduledExecutorService threads, String client, Callable<List<String>> operation) {
+        Queue<Progress> timeline = timeline(client);
+        Runnable once = () -> {
+            try {
+                operation.call().forEach(body -> timeline.add(new Progress(body, System.nanoTime())));
+            } catch (Exception e) {
+                failures.add(client + ": " + e.getClass().getSimpleName());
+            }
+        };
+        var unused = threads.scheduleWithFixedDelay(once, 0, threads.equals(senders) ? 50 : 1, TimeUnit.MILLISECONDS);
+    }
+
+    // ---- measurement ----
+
+    /** Returns each client's progress. A remoting consumer has one timeline per queue, because its queues pause separately. */
+    private Map<String, List<Progress>> timelines(RemotingClients remoting) {
+        Map<String, List<Progress>> all = new TreeMap<>();
+        progress.forEach((client, events) -> all.put(client, List.copyOf(events)));
+        all.put("remoting 4.9.8 producer", progressOf(remoting.version4.lines("acked", TOPIC)));
+        all.put("remoting 5.3.3 producer", progressOf(remoting.version5.lines("acked", TOPIC)));
+        for (String group : List.of("push", "lite-pull")) {
+            List<Line> received = remoting.version5.lines("got", group);
+            for (int queue = 0; queue < QUEUES; queue++) {
+                String id = Integer.toString(queue);
+                all.put(
+                        "remoting 5.3.3 " + group + " consumer#" + id,
+                        progressOf(received.stream()
+                                .filter(line -> line.words().get(4).equals(id))
+                                .toList()));
+            }
+        }
+        return all;
+    }
+
+    private static String clientOf(String timeline) {
+        return timeline.split("#", -1)[0];
+    }
+
+    private static List<Progress> progressOf(List<Line> lines) {
+        return lines.stream().map(line -> new Progress(line.words().get(2), line.nanos())).toList();
+    }
+
+    /** Waits until every client has made progress a few times, which shows that it has recovered. */
+    private void awaitProgressAfter(long nanos, RemotingClients remoting) {
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> {
+            Map<String, List<Progress>> stalled = timelines(remoting);
+            stalled.values()
+                    .removeIf(events -> events.stream().filter(event -> event.nanos - nanos > 0).count() >= 10);
+            assertThat(stalled.keySet()).as("stalled clients; failures: " + Set.copyOf(failures)).isEmpty();
+        });
+    }
+
+    private static Duration longestPause(List<Progress> events, long beginNanos) {
+        long longest = 0;
+        long previous = 0;
+        for (long nanos : events.stream().mapToLong(event -> event.nanos - beginNanos).sorted().toArray()) {
+            longest = Math.max(longest, nanos - previous);
+            previous = Math.max(previous, nanos);
+        }
+        return Duration.ofNanos(longest);
+    }
+
+    private void assertEveryConsumerGotEveryMessage(RemotingClients remoting) {
+        Map<String, Set<String>> before = bodies(remoting);
+        Set<String> acknowledged = new HashSet<>();
+        before.forEach((client, bodies) -> acknowledged.addAll(client.endsWith("producer") ? bodies : Set.of()));
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> bodies(remoting)
+                .forEach((client, bodies) -> {
+                    if (client.endsWith("consumer")) {
+                        assertThat(acknowledged.stream().filter(body -> !bodies.contains(body)).limit(20))
+                                .as("messages that the " + client + " has not received")
+                                .isEmpty();
+                    }
+                }));
+        System.out.println("every consumer received all " + acknowledged.size() + " acknowledged messages");
+    }
+
+    private Map<String, Set<String>> bodies(RemotingClients remoting) {
+        Map<String, Set<String>> bodies = new TreeMap<>();
+        timelines(remoting)
+                .forEach((name, events) -> events.forEach(event ->
+                        bodies.computeIfAbsent(clientOf(name), first -> new HashSet<>()).add(event.body)));
+        return bodies;
+    }
+
+    private static void assertLogsAreJson(TestCluster cluster) throws IOException {
+        ObjectMapper json = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        for (int id = 1; id <= 3; id++) {
+            String log = cluster.log(id);
+            assertThat(log).isNotEmpty();
+            // The last line may still be incomplete.
+            for (String line : log.substring(0, log.lastIndexOf('\n')).lines().toList()) {
+                assertThat(json.readTree(line).has("message")).as(line).isTrue();
+            }
+        }
+    }
+}
