@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.util.OptionalInt;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.chaos.ClassicClient.Line;
@@ -26,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
@@ -124,8 +124,10 @@ class LoadBalancerIT {
                 3,
                 Map.of(
                         "ARGOSY_LOG_FORMAT", "json",
-                        "ARGOSY_RAFT_ELECTION_MIN", ElectionTiming.DEFAULT.electionMin().toMillis() + "ms",
-                        "ARGOSY_RAFT_ELECTION_MAX", ElectionTiming.DEFAULT.electionMax().toMillis() + "ms"),
+                        "ARGOSY_RAFT_ELECTION_MIN",
+                                ElectionTiming.DEFAULT.electionMin().toMillis() + "ms",
+                        "ARGOSY_RAFT_ELECTION_MAX",
+                                ElectionTiming.DEFAULT.electionMax().toMillis() + "ms"),
                 unstarted -> configure(unstarted, address, keys)));
         started(HaProxy.start(documentedConfiguration(cluster, address, algorithm), port, folder));
         Path secret = Files.writeString(folder.resolve("user.secret"), "the-secret-of-root");
@@ -143,10 +145,16 @@ class LoadBalancerIT {
             if (kill % 2 == 0 && !cluster.leads(busiest)) {
                 await().atMost(PATIENCE)
                         .until(() -> cluster.argosyResult("raft", "transfer", "--to", Integer.toString(busiest))
-                                        .exitCode() == 0 || cluster.leads(busiest));
+                                                .exitCode()
+                                        == 0
+                                || cluster.leads(busiest));
             }
             int leader = await().atMost(PATIENCE)
-                    .until(() -> IntStream.rangeClosed(1, 3).filter(cluster::leads).findFirst(), OptionalInt::isPresent)
+                    .until(
+                            () -> IntStream.rangeClosed(1, 3)
+                                    .filter(cluster::leads)
+                                    .findFirst(),
+                            OptionalInt::isPresent)
                     .orElseThrow();
             cluster.kill(leader);
             awaitProgressAfter(System.nanoTime(), remoting);
@@ -159,10 +167,12 @@ class LoadBalancerIT {
         timelines(remoting)
                 .forEach((name, events) -> pauses.merge(
                         clientOf(name), longestPause(events, beginNanos), (a, b) -> a.compareTo(b) > 0 ? a : b));
-        System.out.println("longest pauses in " + KILLS + " leader kills with " + algorithm.lines().toList() + ":");
+        System.out.println("longest pauses in " + KILLS + " leader kills with "
+                + algorithm.lines().toList() + ":");
         pauses.forEach((client, pause) -> System.out.println("  " + client + ": " + pause.toMillis() + " ms"));
         System.out.println("failed operations: " + failures.size() + " " + Set.copyOf(failures));
-        assertThat(pauses).allSatisfy((client, pause) -> assertThat(pause).as(client).isLessThanOrEqualTo(PAUSE_MAX));
+        assertThat(pauses)
+                .allSatisfy((client, pause) -> assertThat(pause).as(client).isLessThanOrEqualTo(PAUSE_MAX));
         assertEveryConsumerGotEveryMessage(remoting);
         assertLogsAreJson(cluster);
     }
@@ -173,7 +183,8 @@ class LoadBalancerIT {
     }
 
     private static List<String> hostsKeys(TestCluster cluster, int replica, String address) {
-        String hosts = IntStream.rangeClosed(1, 3).mapToObj(cluster::replicaAddress).collect(Collectors.joining(", "));
+        String hosts =
+                IntStream.rangeClosed(1, 3).mapToObj(cluster::replicaAddress).collect(Collectors.joining(", "));
         return List.of("hosts: [" + hosts + "]", "self: " + replica, "advertisedClientAddress: " + address);
     }
 
@@ -218,7 +229,8 @@ class LoadBalancerIT {
                 .replace("balance leastconn", algorithm);
         for (int id = 1; id <= 3; id++) {
             text = text.replace(
-                    "mq" + id + ":10911 port 10914", cluster.replicaAddress(id) + " port " + (cluster.replicaPort(id) + 3));
+                    "mq" + id + ":10911 port 10914",
+                    cluster.replicaAddress(id) + " port " + (cluster.replicaPort(id) + 3));
         }
         assertThat(text).contains(algorithm).doesNotContain(":10911");
         return text;
@@ -270,7 +282,10 @@ class LoadBalancerIT {
             producer.send(Message.of(TOPIC, body.getBytes(UTF_8)));
             return List.of(body);
         });
-        repeat(senders, "ArgosyAdmin", () -> List.of(client.admin().describeTopic(TOPIC).orElseThrow().name()));
+        repeat(
+                senders,
+                "ArgosyAdmin",
+                () -> List.of(client.admin().describeTopic(TOPIC).orElseThrow().name()));
         PullConsumer pull = started(client.pullConsumer("argosy-pull").build());
         pull.subscribe(TOPIC);
         repeat(
@@ -378,7 +393,9 @@ class LoadBalancerIT {
     }
 
     private static List<Progress> progressOf(List<Line> lines) {
-        return lines.stream().map(line -> new Progress(line.words().get(2), line.nanos())).toList();
+        return lines.stream()
+                .map(line -> new Progress(line.words().get(2), line.nanos()))
+                .toList();
     }
 
     /** Waits until every client has made progress a few times, which shows that it has recovered. */
@@ -386,15 +403,23 @@ class LoadBalancerIT {
         await().atMost(PATIENCE).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> {
             Map<String, List<Progress>> stalled = timelines(remoting);
             stalled.values()
-                    .removeIf(events -> events.stream().filter(event -> event.nanos - nanos > 0).count() >= 10);
-            assertThat(stalled.keySet()).as("stalled clients; failures: " + Set.copyOf(failures)).isEmpty();
+                    .removeIf(events -> events.stream()
+                                    .filter(event -> event.nanos - nanos > 0)
+                                    .count()
+                            >= 10);
+            assertThat(stalled.keySet())
+                    .as("stalled clients; failures: " + Set.copyOf(failures))
+                    .isEmpty();
         });
     }
 
     private static Duration longestPause(List<Progress> events, long beginNanos) {
         long longest = 0;
         long previous = 0;
-        for (long nanos : events.stream().mapToLong(event -> event.nanos - beginNanos).sorted().toArray()) {
+        for (long nanos : events.stream()
+                .mapToLong(event -> event.nanos - beginNanos)
+                .sorted()
+                .toArray()) {
             longest = Math.max(longest, nanos - previous);
             previous = Math.max(previous, nanos);
         }
@@ -405,10 +430,13 @@ class LoadBalancerIT {
         Map<String, Set<String>> before = bodies(remoting);
         Set<String> acknowledged = new HashSet<>();
         before.forEach((client, bodies) -> acknowledged.addAll(client.endsWith("producer") ? bodies : Set.of()));
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> bodies(remoting)
-                .forEach((client, bodies) -> {
+        await().atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(500))
+                .untilAsserted(() -> bodies(remoting).forEach((client, bodies) -> {
                     if (client.endsWith("consumer")) {
-                        assertThat(acknowledged.stream().filter(body -> !bodies.contains(body)).limit(20))
+                        assertThat(acknowledged.stream()
+                                        .filter(body -> !bodies.contains(body))
+                                        .limit(20))
                                 .as("messages that the " + client + " has not received")
                                 .isEmpty();
                     }
@@ -419,8 +447,9 @@ class LoadBalancerIT {
     private Map<String, Set<String>> bodies(RemotingClients remoting) {
         Map<String, Set<String>> bodies = new TreeMap<>();
         timelines(remoting)
-                .forEach((name, events) -> events.forEach(event ->
-                        bodies.computeIfAbsent(clientOf(name), first -> new HashSet<>()).add(event.body)));
+                .forEach((name, events) ->
+                        events.forEach(event -> bodies.computeIfAbsent(clientOf(name), first -> new HashSet<>())
+                                .add(event.body)));
         return bodies;
     }
 

@@ -7,6 +7,7 @@ import io.argosy.admin.AdminClient.ReplicaResult;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.query.DescribeCluster;
+import io.argosy.cli.config.ExportConfig;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
@@ -78,6 +79,7 @@ final class SupportBundleWriter {
                         .run(admin.access(), each)
                         .document()
                         .toPrettyString());
+        addPart("export.yaml", each -> new ExportConfig().run(admin, each).yaml());
         add("README.txt", redactor.redact(readme()));
         zip.finish();
         zip.flush();

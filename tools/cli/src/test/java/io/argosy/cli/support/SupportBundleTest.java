@@ -88,6 +88,7 @@ final class SupportBundleTest {
         assertThat(files.get("g1/replica-1/metrics.txt")).contains("argosy_raft_leader");
         assertThat(files.get("g1/replica-1/audit.txt")).contains("create topic", "marker [redacted]");
         assertThat(files.get("status.json")).contains("\"ClusterStatus\"");
+        assertThat(files.get("export.yaml")).isEqualTo(ok("export").out()).contains("orders", "billing", "shop");
         assertThat(files.get("README.txt")).contains("missing parts: 0");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(out)))
                 .isEqualTo("rw-------");
