@@ -86,8 +86,9 @@ public final class Namesrv implements AutoCloseable {
         ReadinessChecks readiness = new ReadinessChecks();
         MetricsAndHealthServer ops =
                 lifecycle.add("ops", MetricsAndHealthServer.start(config.ops(), metrics, readiness));
-        // After a restart, the route table waits briefly for brokers to register again. That is unnecessary with port 0
-        // (any free port), because no broker can have registered at that port before.
+        // After a restart, the route table accepts no new broker group for a few seconds, so that the known ones can
+        // reclaim their names first. Skip that wait if the port is chosen at random (port 0), because no broker can
+        // have registered there before.
         OptionalLong startNanos =
                 config.registration().port() == 0 ? OptionalLong.empty() : OptionalLong.of(nanoClock.getAsLong());
         RouteTable table = new RouteTable(config.expiry(), startNanos);

@@ -46,9 +46,8 @@ public final class MajorityWallClock implements InstantSource {
 
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
-     * How long the local clock must differ from the other replicas' clocks before a warning is logged. After a machine
-     * resumes from suspension, its stored readings of the other clocks are stale for a second, so its own clock only
-     * appears to be wrong.
+     * How long the local clock must differ from the other replicas' clocks before a warning is logged. The delay avoids
+     * a false alarm after the machine resumes from suspension, when its readings of the other clocks are briefly stale.
      */
     private static final long LOG_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -151,8 +150,8 @@ public final class MajorityWallClock implements InstantSource {
 
     /**
      * Moves the Raft group's time forward, so that application tests can skip waiting periods. Must be called with the
-     * same value on every replica. The added time is left out when replicas compare clocks, so no clock appears wrong
-     * while only some replicas have been advanced.
+     * same value on every replica. Clock comparisons between replicas ignore the added time, so the calls need not be
+     * simultaneous.
      */
     public synchronized void advance(Duration time) {
         passedMillis = Math.addExact(passedMillis, time.toMillis());
@@ -189,8 +188,8 @@ public final class MajorityWallClock implements InstantSource {
     }
 
     /**
-     * Replaces the offset between the monotonic clock and the group's time, unless another thread has changed that
-     * offset since the caller read it.
+     * Replaces the offset from the monotonic clock to the Raft group's time, unless another thread has changed it since
+     * the caller read it.
      */
     private synchronized void replace(ClockOffset known, ClockOffset next) {
         if (base.equals(known)) {
@@ -264,9 +263,9 @@ public final class MajorityWallClock implements InstantSource {
             return;
         }
         compared = true;
-        // Disagreeing clocks are judged by their distance from a reference time. The time passed to remember() serves
-        // as the reference only while it is recent. After that, this replica's current time is better, because it has
-        // been following the group's time.
+        // If the replicas' clocks have no clear majority, the clock closest to a reference time wins. The reference is
+        // the time passed to remember(), if that call was recent. Otherwise it is the time that this replica has been
+        // using so far.
         boolean isNews = nanos - rememberedNanos <= HOLDS_NANOS;
         long soFar = isNews ? rememberedOffset.orElse(now.offsetMillis) : now.offsetMillis;
         rememberedOffset = OptionalLong.empty();
@@ -276,8 +275,8 @@ public final class MajorityWallClock implements InstantSource {
         long farther = Math.abs(ownOffset - low) > Math.abs(ownOffset - high) ? low : high;
         skew = new ClockSkew(ownOffset - farther, offsets.length);
         long off = Math.abs(ownOffset - most);
-        // Switch back to the local clock only at half the skew that caused the switch to the majority's time. Otherwise
-        // a skew close to the threshold could change the time source on every comparison.
+        // Hysteresis: return to the local clock only once its skew is down to half the threshold. Otherwise a skew near
+        // the threshold would change the time source on every comparison.
         if (off > (now.others ? WRONG_MILLIS / 2 : WRONG_MILLIS)) {
             base = new ClockOffset(most, true, OptionalLong.empty());
         } else if (now.others || off <= JUMP_MILLIS) {

@@ -31,7 +31,7 @@ public record Membership(
 
     private static final byte VERSION = 2;
     /**
-     * The encoding version that marks a group with asynchronous flush (entries are acknowledged before fsync). The
+     * The encoding version that marks a Raft group with asynchronous flush (entries are acknowledged before fsync). The
      * layout is the same as in version 2.
      */
     private static final byte VERSION_ASYNC = 3;
@@ -65,7 +65,7 @@ public record Membership(
         }
     }
 
-    /** Creates the initial membership of a new group. */
+    /** Creates the initial membership of a new Raft group. */
     public Membership(UUID groupUuid, List<RaftMember> voters) {
         this(groupUuid, voters, List.of(), List.of());
     }

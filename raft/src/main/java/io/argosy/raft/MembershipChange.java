@@ -1,6 +1,8 @@
 package io.argosy.raft;
 
-/** A single change of a group's membership. Only one can be in progress at a time (Raft dissertation, 4.1; R50). */
+/**
+ * A single change of a Raft group's membership. Only one can be in progress at a time (Raft dissertation, 4.1; R50).
+ */
 public sealed interface MembershipChange {
 
     /** Adds a learner, which receives the log but does not count toward a quorum (R51). */

@@ -12,8 +12,8 @@ public record RaftAdminRejection(Reason reason, String text) {
         /** The leader has not committed an entry in its term yet (R49). Transient. */
         TERM_NOT_OPEN,
         /**
-         * A voter has not yet told this leader which log entries it stores, so the leader cannot tell whether a removal
-         * would lose the last copy of an entry (D2). Transient.
+         * A voter has not yet told this leader which log entries it stores. Until it does, removing another voter could
+         * lose the last copy of an entry (D2). Transient.
          */
         NOT_HEARD_YET,
         /** The previous membership change is not committed yet (R50). */
@@ -30,7 +30,7 @@ public record RaftAdminRejection(Reason reason, String text) {
          * replica.
          */
         WRONG_STORE,
-        /** The replica's software version is too old to apply the group's log. */
+        /** The replica's software version is too old to apply the entries in the Raft log. */
         OLDER_PROGRAM,
         UNKNOWN_REPLICA,
         ALREADY_VOTER,
@@ -40,16 +40,17 @@ public record RaftAdminRejection(Reason reason, String text) {
         /** The replica lags too far behind the leader. */
         NOT_CAUGHT_UP,
         /**
-         * A replica is still fetching old log entries that precede its snapshot (D2). Until it has them, it cannot be
-         * promoted or be given leadership, and a voter that may have their last copy cannot be removed.
+         * A replica was restored from a snapshot and is still fetching the older log entries (D2). Until it has them,
+         * it cannot be promoted or made the leader. No other voter can be removed either, because it may have the last
+         * copy of those entries.
          */
         HOLLOW,
         UNREACHABLE,
         DISK_SLOW,
         LAST_VOTER,
         /**
-         * Too few voters of the new membership respond to form a quorum. The group could then commit nothing, not even
-         * a change that restores the old membership.
+         * Too few voters of the new membership respond to form a quorum. After the change, nothing could be committed,
+         * not even a change back.
          */
         QUORUM_AT_RISK,
         /** No voter is eligible to become the leader. */

@@ -53,10 +53,9 @@ public record RaftConfig(
                 Duration.ofMillis(10), Duration.ofMillis(50), Duration.ofMillis(300), Duration.ofMillis(600));
 
         /**
-         * Returns longer election timeouts for test clusters, so that the leader is not deposed when a busy machine
-         * stalls a thread or the disk for a second. The timeouts stay below 2.5 s, which is how long a broker lets a
-         * request wait for a new leader. A group with a single replica cannot lose its leader, so it gets the default
-         * timing and starts sooner.
+         * Returns longer election timeouts for test clusters, so that a one-second stall on a busy machine does not
+         * depose the leader. They stay below the 2.5 s for which a broker lets a request wait for a new leader. A
+         * single replica cannot be deposed, so it gets the default timing and starts sooner.
          */
         public static ElectionTiming relaxed(int replicas) {
             return replicas == 1

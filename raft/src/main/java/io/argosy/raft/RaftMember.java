@@ -23,8 +23,8 @@ public record RaftMember(ReplicaId id, UUID storeUuid, String peerAddress, Strin
     }
 
     /**
-     * Creates one of the members with which a group is bootstrapped. Such a member has the default priority and no
-     * stored address, because its address comes from the configuration.
+     * Creates one of a Raft group's initial members. Such a member has the default priority and no stored address,
+     * because its address comes from the configuration.
      */
     public RaftMember(ReplicaId id, UUID storeUuid) {
         this(id, storeUuid, "", "", PRIORITY_DEFAULT);

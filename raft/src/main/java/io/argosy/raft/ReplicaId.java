@@ -1,6 +1,6 @@
 package io.argosy.raft;
 
-/** A replica's ID within its group: 1 to 1023, chosen by the operator and never reused (R37). */
+/** A replica's ID within its Raft group: 1 to 1023, chosen by the operator and never reused (R37). */
 public record ReplicaId(int value) implements Comparable<ReplicaId> {
 
     public static final int MAX = 1023;

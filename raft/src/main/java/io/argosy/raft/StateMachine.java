@@ -34,9 +34,9 @@ public interface StateMachine {
     }
 
     /**
-     * Returns whether this command helps to free disk space, because the log can be trimmed only after it is applied.
-     * Such a command is accepted even when the log has reached {@link RaftConfig.StorageConfig#maxBytes}, provided that
-     * the disk has space. The log may then exceed that limit by up to two segments plus one maximum-size entry. May be
+     * Returns whether this command must be applied before the log can be trimmed. Such a command is accepted even when
+     * the log has reached {@link RaftConfig.StorageConfig#maxBytes}, because the log could otherwise never shrink. The
+     * disk must still have space for it. The log exceeds its limit by at most two segments plus one entry. May be
      * called from any thread.
      */
     default boolean freesSpace(ByteBuffer payload) {

@@ -12,15 +12,15 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Tracks which broker group owns each group name, so that clients are never routed to a different group that was given
- * the same name by mistake (docs/adr/0009). Guarded by the monitor of the route table.
+ * Tracks which broker group owns each broker group name. If a second broker group is given the same name by mistake,
+ * clients must not be routed to it (docs/adr/0009). Guarded by the monitor of the route table.
  *
- * <p>A name is reserved while a replica of its owner is connected. After the last replica disconnects, the name stays
- * reserved for as long again as the group had owned it, up to one day.
+ * <p>A name is reserved while a replica of its owner is connected. Afterward, it stays reserved for as long as it had
+ * been owned, up to one day.
  *
- * <p>A restarted name server has no reservations, so replicas report how long their group has owned its name. If two
- * groups claim a name, the one that has owned it longer wins. A group that has never owned its name must wait until a
- * previous owner has had time to connect.
+ * <p>A restarted name server has no reservations, so replicas report how long their broker group has owned its name. If
+ * two claim the same name, the longer ownership wins. A first-time claimant must wait until any previous owner has had
+ * time to connect.
  */
 final class BrokerGroupNameOwners {
 
@@ -31,8 +31,8 @@ final class BrokerGroupNameOwners {
     static final Duration GRACE = Duration.ofSeconds(3);
 
     /**
-     * The time after the name server starts during which a broker group can take its name back from another connected
-     * group that has owned the name for less time.
+     * How long after the name server's start a late broker group can still take its name back. It takes the name from a
+     * connected broker group only if that one has owned it for less time.
      */
     static final Duration RECLAIM_WINDOW = Duration.ofMinutes(10);
 
@@ -123,8 +123,8 @@ final class BrokerGroupNameOwners {
     }
 
     /**
-     * Returns whether the registering broker group listens on an address of the disconnected group that owns the same
-     * group name. If so, the old owner cannot come back at that address, and the name can be reassigned.
+     * Returns whether the registering broker group has taken over an address of the disconnected broker group with the
+     * same name. The old one then cannot come back at that address, so its name can be reassigned.
      */
     private static boolean reusesAddressOf(NameReservation owner, ReplicaRegistration newcomer) {
         return places(newcomer.replicas()).stream().anyMatch(owner.places::contains);
@@ -143,8 +143,8 @@ final class BrokerGroupNameOwners {
             owner = new NameReservation(state.fence().groupUuid(), nowNanos);
             owners.put(name, owner);
         }
-        // The replica reports the total time for which its group has owned the name. Subtract the time since the group
-        // registered with this process, so that it is not counted twice.
+        // The replica reports the total time for which its broker group has owned the name. Subtract the part that this
+        // name server has counted itself.
         long heldBeforeNanos = state.heldNanos() - (nowNanos - owner.sinceNanos);
         owner.heldBeforeNanos = Math.max(owner.heldBeforeNanos, heldBeforeNanos);
         owner.heardNanos = nowNanos;
@@ -161,7 +161,7 @@ final class BrokerGroupNameOwners {
         }
     }
 
-    /** Returns whether the name is reserved for a group. */
+    /** Returns whether a broker group currently owns this name. */
     boolean isReserved(String name) {
         return owners.containsKey(name);
     }

@@ -13,9 +13,9 @@ import java.util.UUID;
  * @param leader the leader's replica ID, or empty while no replica claims leadership in the term
  * @param replicas the replicas sorted by ID, so that every name server lists them in the same order
  * @param leaving whether the broker group is being drained before its removal
- * @param noSettings whether the leader has reported that its group has not stored the cluster-wide settings
- * @param formerReaders the consumer groups that are configured to start at the latest offset, each with the topics that
- *     it consumed in this broker group; empty until all replicas of this broker group have stopped sending heartbeats
+ * @param noSettings whether this broker group has not stored the cluster-wide settings yet, according to its leader
+ * @param formerReaders the consumer groups that were reading from this broker group when it went down, each with its
+ *     topics. Lists only those that are configured to start at the latest offset. Empty while the broker group is up
  */
 public record BrokerGroupRoute(
         String name,

@@ -44,14 +44,14 @@ final class BrokerGroupRouteState {
     private List<GroupRetries> retries = List.of();
 
     /**
-     * The consumer groups that consumed this broker group's topics and are configured to start at the latest offset.
-     * The list is empty until all replicas of the broker group have stopped sending heartbeats and expired.
+     * The consumer groups that were reading from this broker group when its last replica stopped sending heartbeats.
+     * Lists only those that are configured to start at the latest offset. Empty while the broker group is up.
      */
     private List<GroupRetries> formerReaders = List.of();
 
     /**
-     * Whether the broker group is being drained before its removal. The value comes from the full registration with the
-     * newest topic list ({@link #topicsVersion}).
+     * Whether the broker group is being drained before its removal. If its replicas disagree, the registration with the
+     * newest topic list ({@link #topicsVersion}) decides.
      */
     private boolean leaving;
 
@@ -207,9 +207,9 @@ final class BrokerGroupRouteState {
     }
 
     /**
-     * Updates the broker group's term and leader from a replica's report, ignoring reports from older terms. Within a
-     * term, only the leader's own reports can change the recorded leader. That happens when a leader loses its
-     * majority, because it steps down without changing the term.
+     * Updates the broker group's term and leader from a replica's report. Reports from older terms are ignored. Within
+     * one term, only the leader itself can change the recorded leader: it reports when it has stepped down after losing
+     * its majority.
      */
     private void updateTerm(int replicaId, RegistrationFencingToken fence) {
         if (fence.term() > term) {
@@ -221,8 +221,8 @@ final class BrokerGroupRouteState {
     }
 
     /**
-     * Returns, for each registered replica, its list of the client namespaces that are isolated (that have their own
-     * topics and consumer groups).
+     * Returns the isolated client namespaces that each registered replica has reported. An isolated namespace has its
+     * own topics and consumer groups.
      */
     Stream<SeparateNamespaces> namespaces() {
         return registered.values().stream().map(replica -> replica.namespaces);
@@ -246,8 +246,8 @@ final class BrokerGroupRouteState {
                 topics.size(),
                 autoCreate,
                 leaving,
-                // Only the leader's report tells whether the group lacks the cluster-wide settings, because a follower
-                // may lag behind in the log.
+                // Only the leader knows for sure whether its broker group has stored the cluster-wide settings, because
+                // a follower may lag behind.
                 leader.map(registered::get)
                         .filter(leading -> leading.namespaces.getNone())
                         .isPresent(),
@@ -255,9 +255,8 @@ final class BrokerGroupRouteState {
     }
 
     /**
-     * Returns the replicas of the broker group. Each address is taken from that replica's own registration if there is
-     * one. Which replicas are members is taken from the leader's registration, because other replicas, especially a
-     * removed one, may not know of a removal yet.
+     * Returns the replicas of the broker group. The list of members comes from the leader's registration, because other
+     * replicas may not know of a removal yet. Each member's address comes from its own registration, if it has one.
      */
     private List<ReplicaRoute> replicas() {
         if (isExpired()) {

@@ -1,12 +1,13 @@
 package io.argosy.raft.core;
 
 /**
- * Adapts the election timeouts to a lossy network (R61). TCP turns packet loss into gaps in communication: it
- * retransmits after 200 ms, then 400 ms, 800 ms and so on, and later data waits. With 20 % packet loss, gaps of 0.6 s
- * are common, and an election timeout of 0.3 s would depose every leader within seconds.
+ * Lengthens the election timeouts on a lossy network (R61). TCP turns packet loss into periods of silence, because it
+ * retransmits only after 200 ms, then 400 ms, and so on. With 20 % packet loss, silences of 0.6 s are common. An
+ * election timeout of 0.3 s would then depose every leader within seconds.
  *
- * <p>The timeouts therefore grow to four times the third-largest gap observed in the last minute, up to
- * {@link #STRETCH_MAX} times the configured value. One or two gaps indicate process pauses rather than a lossy network.
+ * <p>This class takes the third-longest silence of the last minute, because one or two long ones are probably just
+ * process pauses. The timeout becomes four times that silence, but at most {@link #STRETCH_MAX} times the configured
+ * value.
  */
 final class AdaptiveElectionTimeout {
 

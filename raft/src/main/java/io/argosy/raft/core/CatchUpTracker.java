@@ -1,9 +1,9 @@
 package io.argosy.raft.core;
 
 /**
- * Decides whether a replica has caught up with the leader (R51). The replica must be at most {@link #ENTRIES_MAX}
- * entries behind, and must have all entries that the leader had one to two seconds ago. The first condition matters
- * when nothing is being written, and the second when entries are large.
+ * Decides whether a replica has caught up with the leader (R51). Two conditions must hold. The replica is at most
+ * {@link #ENTRIES_MAX} entries behind. It also has every entry that the leader had one to two seconds ago, because a
+ * few large entries can take long to copy.
  */
 final class CatchUpTracker {
 

@@ -4,9 +4,9 @@ package io.argosy.raft.core;
 final class DiskHealth {
 
     /**
-     * How long the disk must stay full before it counts as lastingly full, and how long it must then have space before
-     * it counts as recovered. The unit is the maximum election timeout, which gives 12 s with default timing. That is
-     * long enough to trim an oversized log, and to see whether the freed space fills up again immediately.
+     * The waiting period for reacting to a full disk, in maximum election timeouts (12 s in total by default). A leader
+     * with a full disk waits this long for log trimming to free space. A disk that was full must then have space for
+     * this long before it counts as healthy.
      */
     private static final int SETTLED_TIMEOUTS = 20;
 

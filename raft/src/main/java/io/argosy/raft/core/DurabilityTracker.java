@@ -3,9 +3,9 @@ package io.argosy.raft.core;
 import java.util.ArrayDeque;
 
 /**
- * Tracks which log entries, and which term and vote, are on stable storage. Write requests are recorded in the order in
- * which they are issued. A completed request makes the log durable up to the last index at the time of that request,
- * except for entries that have been truncated since.
+ * Tracks which log entries, and which term and vote, are on stable storage. Each write request remembers the log's last
+ * index at the time when it was issued. When the request completes, the log is durable up to that index, unless it was
+ * truncated in the meantime.
  */
 final class DurabilityTracker {
 
@@ -50,8 +50,8 @@ final class DurabilityTracker {
     /**
      * Records that all write requests up to the given sequence number are durable.
      *
-     * @param currentTerm the current term. A request issued in an older term never advances the durable index (R39).
-     *     The entries of such a request count as durable only when the later request that stores the new term completes
+     * @param currentTerm the current Raft term. Requests from older terms do not advance the durable index (R39). Their
+     *     entries count as durable only once a request from the current term completes
      */
     void persisted(long sequence, long currentTerm) {
         if (sequence > lastSequence) {

@@ -6,9 +6,8 @@ import java.util.Optional;
 /**
  * The term and vote of a replica, which must be durable before any message reveals them (Raft paper, figure 2; R1).
  *
- * @param reached where the log ended before this replica discarded corrupt or missing entries, or {@link LogEnd#NONE}.
- *     The replica may have acknowledged those entries, so it votes as if it still had them until its log has grown back
- *     to that point
+ * @param reached where the log ended before this replica lost entries, or {@link LogEnd#NONE}. The replica may have
+ *     acknowledged those entries. So it votes as if it still had them, until its log reaches that point again
  */
 public record HardState(long term, Optional<ReplicaId> votedFor, LogEnd reached) {
     /**

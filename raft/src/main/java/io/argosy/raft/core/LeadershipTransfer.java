@@ -22,8 +22,9 @@ final class LeadershipTransfer {
     }
 
     /**
-     * Returns whether the leader must now send TimeoutNow, which makes the transfer target start an election. Returns
-     * true only once, as soon as the target has the whole log, unless a resend is allowed later.
+     * Returns whether the leader must now send TimeoutNow, which makes the transfer target start an election. That is
+     * the case once the target has the whole log. After returning true, this method returns false until
+     * {@code allowResend} is called.
      */
     boolean shouldSend(long targetMatchIndex, long lastIndex) {
         if (asked || targetMatchIndex < lastIndex) {

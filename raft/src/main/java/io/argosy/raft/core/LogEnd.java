@@ -7,9 +7,9 @@ public record LogEnd(long term, long index) {
     public static final LogEnd NONE = new LogEnd(0, 0);
 
     /**
-     * Returns whether the log's true last index is unknown, because entries of this term may have been acknowledged and
-     * then lost before they were fsynced. In an election, another log then counts as more up to date only if it has an
-     * entry of a later term.
+     * Returns whether the log's true last index is unknown. This happens after a power loss with asynchronous flush,
+     * which can lose any number of acknowledged entries of this term. The replica then votes only for candidates that
+     * have an entry of a later term.
      */
     public boolean isUnknown() {
         return index == Long.MAX_VALUE;

@@ -236,8 +236,8 @@ final class LogReplicator {
             if (peer.matchConfirmed) {
                 return;
             }
-            // The first response on a new stream shows that the peer has lost acknowledged entries: its directory was
-            // restored from a backup, or it lost power with asynchronous flush. Reset its progress.
+            // The peer rejects an entry that it acknowledged earlier, so it has lost entries. That happens after a
+            // restore from a backup, or after a power loss with asynchronous flush. Reset its progress.
             peer.matchIndex = 0;
         } else if (peer.state == ReplicationState.PROBE && rejected != peer.nextIndex - 1) {
             return;
@@ -277,9 +277,8 @@ final class LogReplicator {
                     sendDue = true;
                 } else if (peer.state == ReplicationState.SNAPSHOT
                         && nowNanos - peer.progressNanos >= config.electionMaxNanos()) {
-                    // A peer that is waiting for a snapshot may have more entries than it has acknowledged, and then
-                    // does not need one. Find out by sending an empty append that follows the leader's last trimmed
-                    // entry, whose term is still known.
+                    // A peer that is waiting for a snapshot may not need one, because it may have more entries than it
+                    // has acknowledged. Test that with an empty append at the start of the leader's log.
                     peer.nextIndex = log.firstIndex();
                     peer.emptyAppendDue = true;
                     peer.offerDue = true;
@@ -447,8 +446,8 @@ final class LogReplicator {
     }
 
     /**
-     * Returns the highest index that is durable on a majority of the voters. The leader's own log counts only up to its
-     * durable index. It does not count at all once the leader has removed itself from the membership (R52).
+     * Returns the highest index that is durable on a majority of the voters. The leader counts with its own durable
+     * index, unless it has removed itself from the membership (R52).
      */
     long majorityMatch(long selfDurableIndex) {
         long[] slots = quorum.slots();

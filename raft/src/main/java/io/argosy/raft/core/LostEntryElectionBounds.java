@@ -5,12 +5,11 @@ import java.util.OptionalLong;
 
 /**
  * Keeps elections safe after this replica has lost log entries, for example to disk corruption
- * (docs/internals/raft-rules.md, section 9). The replica may have acknowledged the lost entries. It therefore grants
- * votes as if its log still had them, but campaigns only with the entries that it can still send.
+ * (docs/internals/raft-rules.md, section 9). The replica may have acknowledged the lost entries. It therefore votes as
+ * if its log still had them, but campaigns only with the entries that it can still send.
  *
- * <p>This special handling ends when the log has grown back to its former end, because no committed entry is missing
- * then. Either the log has the same last entry again, or it has an entry from a later leader, and such an entry follows
- * all entries committed in earlier terms.
+ * <p>This ends when no committed entry can be missing any more. That is the case once the log has its former last entry
+ * again. It is also the case once the log has an entry of a later term, which follows all entries committed earlier.
  */
 final class LostEntryElectionBounds {
 
@@ -27,21 +26,21 @@ final class LostEntryElectionBounds {
     private LogEnd reached;
 
     /**
-     * The time at which an append from the current leader first arrived while this log had corrupt entries whose terms
-     * are unknown. The leader may overwrite those entries only after a delay that starts at this time.
+     * The start of a waiting period for corrupt local entries whose terms are unknown. The leader may overwrite them
+     * only after that period, which gives a repair time to succeed. The period starts with the leader's first append.
      */
     private OptionalLong unknownMetNanos = OptionalLong.empty();
 
     /**
-     * The ID of the replication stream on which this replica last rejected an append that did not match its log. The
-     * field {@code rejectedIndex} holds the previous index of that append.
+     * Identifies the last append that this replica rejected because it did not match the log. This field is the ID of
+     * the leader's stream that carried it, and {@code rejectedIndex} is its {@code prevIndex}.
      */
     private long rejectedSession;
 
     private long rejectedIndex;
     /**
-     * The index up to which the leader must resend entries after this replica has lost some. Once that index is
-     * durable, the log again has every entry that the leader counted as acknowledged.
+     * The index up to which the leader must refill this log, after a power loss destroyed acknowledged entries. Once
+     * that index is durable, no committed entry is missing any more.
      */
     private OptionalLong resendTarget = OptionalLong.empty();
 
@@ -86,13 +85,14 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Returns whether the first local entry that a candidate lacks is corrupt here, and may be a torn write that was
-     * never durable. The candidate's log ends at the given term and index. Later local entries do not matter, because
-     * they are useless without that entry.
+     * Returns whether this replica's log is longer than a candidate's only because of a possibly torn write. That is
+     * the case if the first entry that the candidate lacks is corrupt here, and may never have been fsynced. The
+     * candidate's log ends at {@code end}.
      *
-     * <p>If all voters report this, the entry can be discarded: a committed entry would have been fsynced on a
-     * majority, and all of those copies would have to be corrupt. Returns false while a snapshot is being installed,
-     * because log repairs are not reported to this class then.
+     * <p>If every voter reports this, the entry was almost certainly not committed and can be discarded. A committed
+     * entry is fsynced on a majority, and all those copies would have to be corrupt.
+     *
+     * <p>Returns false during a snapshot installation, when this class is not told about log repairs.
      */
     boolean hasDoubtfulAfter(LogEnd end, long commitIndex) {
         long index = log.lastIndexWithTermAtMost(log.lastIndex(), end.term());
@@ -122,20 +122,20 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Returns whether replacing the log with a snapshot at this index could discard valid entries that this replica has
-     * acknowledged. That is possible if the local entry at the index is corrupt and its term is unknown. It may then be
-     * the snapshot's last entry, in which case the entries after it are valid.
+     * Returns whether replacing the log with a snapshot at this index could discard valid, acknowledged entries.
+     * Normally, the term of the local entry at that index shows whether the later entries are valid. The risk exists if
+     * that entry is corrupt and its term is unknown.
      */
     boolean mayHaveAckedAfter(long index, long snapshotTerm) {
         return index < log.lastIndex() && shortfall.isUnknown(index) && log.termAt(index) <= snapshotTerm;
     }
 
     /**
-     * Describes how corrupt local entries whose terms are unknown affect the handling of an append request.
+     * Describes how an append request is affected by local entries that are so corrupt that their terms are unknown.
      *
      * @param first the index of the first such entry that is not committed, or 0 if there is none
-     * @param hidesPrevious whether the request's {@code prevIndex} cannot be matched, because the local entry there is
-     *     one of those corrupt entries or follows one
+     * @param hidesPrevious whether those entries make it impossible to check the request's {@code prevIndex} and
+     *     {@code prevTerm}
      * @param isReplaced whether the leader's entries overwrite the corrupt entries
      */
     record LostTermGap(long first, boolean hidesPrevious, boolean isReplaced) {
@@ -207,13 +207,13 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Determines the index up to which the leader must resend entries, after this replica has lost an unknown number of
-     * acknowledged entries.
+     * Learns from an append request how far the log must be refilled, after a power loss has destroyed an unknown
+     * number of acknowledged entries.
      *
-     * <p>The first append on a new replication stream follows the last entry that the leader counts as acknowledged. If
-     * this replica has that entry, it also has all earlier ones. Otherwise it rejects the append, and the leader resets
-     * its match index (R36). The leader then retries from an earlier index, and the commit index in that retry is the
-     * index up to which entries must be resent.
+     * <p>On a new stream, the leader's first append starts after the last entry that this replica had acknowledged. If
+     * this replica still has that entry, it has lost nothing that the leader counted. Otherwise it rejects the append,
+     * and the leader forgets its acknowledgements (R36). The leader retries from an earlier index, and the log must be
+     * refilled up to the commit index of that retry.
      */
     void noteResendTarget(AppendRequest m, long term) {
         if (reached.isUnknown() && reached.term() == term && resendTarget.isEmpty()) {
@@ -224,9 +224,8 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Forgets where the log ended before entries were lost, so that this replica stops voting as if it still had them.
-     * This happens only once each lost entry is restored or can no longer be committed. Must be called whenever the
-     * durable index advances.
+     * Stops voting as if this replica still had its lost entries, once that is safe. It is safe when each lost entry
+     * has been restored or can no longer be committed. Must be called whenever the durable index advances.
      */
     void clearIfRestored(long term, long commitIndex) {
         if (reached.equals(LogEnd.NONE)) {
@@ -245,9 +244,9 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Returns whether the current leader has resent the entries that this replica acknowledged and then lost. If so,
-     * the leader no longer counts the lost copies toward a quorum. This log then durably holds all entries that were
-     * committed when the resend began, and an entry of the leader's term.
+     * Returns whether the current leader has refilled this log, after a power loss destroyed an unknown number of
+     * acknowledged entries. The log counts as refilled once it is durable up to {@code resendTarget}. Its last durable
+     * entry must also be from the current term.
      */
     private boolean isResent(long term) {
         return reached.isUnknown()

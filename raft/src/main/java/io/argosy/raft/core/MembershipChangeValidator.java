@@ -10,9 +10,9 @@ import io.argosy.raft.core.PeerProgress.ReplicationState;
 import java.util.Optional;
 
 /**
- * Validates membership changes on the leader, so that an operator cannot make the group unavailable or lose data. For
- * example, a majority of the new voters must be responsive. Raft's own safety rules for membership changes (R49, R50)
- * are checked earlier, by {@link RaftCore}.
+ * Validates membership changes on the leader, so that an operator cannot make the Raft group unavailable or lose data.
+ * For example, a majority of the new voters must be responsive. Raft's own safety rules for membership changes (R49,
+ * R50) are checked earlier, by {@link RaftCore}.
  */
 final class MembershipChangeValidator {
 
@@ -146,9 +146,9 @@ final class MembershipChangeValidator {
             if (peer.hasReportedRange()) {
                 return denyLastCopy(peer.id, id);
             }
-            // This voter has not yet reported which entries it has. Delay the removal for that report only if the voter
-            // is responsive. An unresponsive voter may have lost its disk, and could never be replaced if it blocked
-            // every membership change.
+            // This voter has not yet reported which entries it has, so the replica being removed might hold their last
+            // copy. Wait for the report only if the voter is responsive. Otherwise a dead voter would block every
+            // removal.
             if (replicator.isLive(peer, nowNanos)) {
                 return deny(
                         Reason.NOT_HEARD_YET,

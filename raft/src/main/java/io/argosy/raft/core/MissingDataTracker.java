@@ -18,8 +18,8 @@ final class MissingDataTracker {
     private long neededFrom = Long.MAX_VALUE;
 
     /**
-     * The time at which this replica first wanted to start an election since it last heard from a leader, or empty if
-     * it has not wanted to.
+     * The time at which this replica's first election timeout expired after it lost contact with the leader. Empty
+     * while it has a leader.
      */
     private OptionalLong leaderless = OptionalLong.empty();
 
@@ -30,8 +30,8 @@ final class MissingDataTracker {
      */
     private OptionalLong neededSnapshot = OptionalLong.empty();
     /**
-     * Whether the reason why the state machine needs a snapshot is a corrupt or missing local entry that it cannot
-     * apply. Repairing that entry makes the snapshot unnecessary.
+     * Whether the state machine needs a snapshot only because it cannot apply a corrupt or missing local entry.
+     * Repairing that entry then makes the snapshot unnecessary.
      */
     private boolean stoppedByLoss;
 
@@ -175,9 +175,8 @@ final class MissingDataTracker {
     }
 
     /**
-     * Returns whether this replica should ask other replicas to start an election instead of starting one itself,
-     * because it is still fetching older log entries. It defers only for the given time span, and then campaigns
-     * normally (R10).
+     * Returns whether this replica should let another replica become the leader, because its own log still lacks older
+     * entries. It holds back only for the given time span, and then campaigns normally (R10).
      */
     boolean letsOthersLead(long nowNanos, long spanNanos) {
         if (leaderless.isEmpty()) {

@@ -48,8 +48,8 @@ final class PeerProgress {
 
     long nextIndex = 1;
     /**
-     * Whether the peer has accepted an append on the current stream. Until it has, a rejection at the match index means
-     * that the peer has lost entries that it had acknowledged (R36).
+     * Whether the peer has accepted an append on the current stream. If it rejects an already acknowledged index before
+     * that, it has lost entries (R36). After that, such a rejection is merely stale.
      */
     boolean matchConfirmed;
     /**
@@ -83,8 +83,8 @@ final class PeerProgress {
     /** Whether the peer has responded to this leader. */
     boolean answered;
     /**
-     * The time from which the leader measures whether appends to this peer have gone unanswered. It is set by each
-     * append response, and by sending an append while none is in flight.
+     * The start of the timeout after which the leader retries unanswered appends to this peer. Each append response
+     * restarts it, and so does sending an append while none is in flight.
      */
     long progressNanos;
 

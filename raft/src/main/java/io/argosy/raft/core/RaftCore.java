@@ -37,16 +37,14 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * The Raft algorithm as a deterministic state machine without I/O. Input methods change only memory, and
- * {@link #takeEffects} returns the resulting work: disk writes, messages and entries to apply. The event loop feeds all
- * pending inputs and then takes that work once, so that one iteration produces one disk append and at most one append
- * request per peer and batch of entries.
+ * The Raft algorithm as a deterministic state machine without I/O. Input methods change only memory.
+ * {@link #takeEffects} then returns the resulting work: disk writes, messages and entries to apply. The event loop
+ * calls it once after all pending inputs, so that their work is batched.
  *
  * <p>The same state and inputs always produce the same work. Not thread-safe.
  *
- * <p>This replica is inactive if its data directory belongs to no Raft group, or if the membership lists its replica ID
- * with another data directory. It then ignores inputs, and in particular never votes, campaigns or acknowledges (D1,
- * R36).
+ * <p>A replica whose data directory belongs to no Raft group ignores all inputs. So does one whose ID the membership
+ * lists with another data directory. It never votes, campaigns or acknowledges (D1, R36).
  */
 public final class RaftCore {
 
@@ -73,8 +71,8 @@ public final class RaftCore {
     private final MembershipHistory configs;
     private VoteTally ballot = new VoteTally(Set.of());
     /**
-     * Whether this replica may take part in Raft. It is false if the data directory belongs to no group, or if the
-     * membership lists this replica ID with another data directory. All inputs are then ignored.
+     * Whether this replica may take part in Raft; if not, it ignores all inputs. It may not before it has joined a Raft
+     * group. Nor may it if the membership lists its ID with another data directory, as after a disk wipe.
      */
     private boolean participates;
 
@@ -235,9 +233,9 @@ public final class RaftCore {
         if (!participates) {
             return;
         }
-        // Messages from non-members are processed too, because the sender may have been added by an entry that this log
-        // does not have yet (Raft dissertation, 4.1). A removed replica cannot disrupt the group, because vote requests
-        // are rejected while a leader is alive (R12).
+        // Process messages from non-members too, because this log may not yet have the entry that added the sender
+        // (Raft dissertation, 4.1). A removed replica still cannot force an election, because vote requests are
+        // rejected while a leader is alive (R12).
         int peer = replicator.find(from);
         if (message instanceof AppendRequest m) {
             onAppend(from, m);
@@ -416,8 +414,8 @@ public final class RaftCore {
      * Reports whether the disk is full (R35). A replica with a full disk rejects all proposals, so leadership moves to
      * another replica if possible.
      *
-     * <p>The caller also passes true if this replica's clock is wrong, or if an operator wants it not to be the leader.
-     * A full disk is the only reason to avoid a leader that peers of older versions understand (R62).
+     * <p>The caller also passes true to give up leadership for other reasons: a wrong clock, or an operator's request.
+     * Those are reported as a full disk because older peers understand no other reason (R62).
      */
     public void diskFull(boolean full) {
         disk.full(full, nowNanos);
@@ -432,9 +430,13 @@ public final class RaftCore {
     }
 
     /**
-     * Reports the log entries that are currently corrupt or missing on this disk. While there are any, a leader steps
-     * down, and a follower acknowledges those entries only if they are known to be committed. The replica may still
-     * campaign if none of those entries is known to be committed, but then claims only the part of the log before them.
+     * Reports the log entries that are currently corrupt or missing on this disk. While there are any:
+     * <ul>
+     *   <li>A leader steps down.
+     *   <li>A follower acknowledges a corrupt entry only if it is already committed.
+     *   <li>The replica campaigns only if no corrupt entry is known to be committed. It then claims only the log before
+     *       the first one.
+     * </ul>
      *
      * @param ranges the corrupt or missing ranges, in ascending order
      */
@@ -462,9 +464,9 @@ public final class RaftCore {
     }
 
     /**
-     * Requests a snapshot from the leader, because the state machine's data is lost, or because it must apply an entry
-     * that is corrupt locally and trimmed on the peers. Until the snapshot arrives, this replica votes and acknowledges
-     * based on its log, but cannot be the leader.
+     * Requests a snapshot from the leader, because the state machine cannot continue from the log. Either its data is
+     * lost, or its next entry is corrupt here and trimmed on all peers. Until the snapshot arrives, this replica still
+     * votes and acknowledges, but cannot be the leader.
      *
      * @param upToIndex the lowest log index that the snapshot must cover
      */
@@ -478,9 +480,8 @@ public final class RaftCore {
         /** Discard the snapshot: it is not useful, or this replica is a leader or candidate (R26). */
         NO,
         /**
-         * Retry the installation later. The snapshot would discard entries that this replica may have acknowledged. The
-         * log's current last term and index must be persisted first, so that later votes still take those entries into
-         * account.
+         * Retry the installation later. The snapshot would discard entries that this replica may have acknowledged, and
+         * its future votes must still respect them. So the log's last term and index must be persisted first.
          */
         NOT_YET,
         /**
@@ -578,10 +579,9 @@ public final class RaftCore {
     }
 
     /**
-     * Reports that corrupt entries may have been repaired from a peer, and supplies the terms and memberships now on
-     * disk. Both may need correcting: while an entry was unreadable, its term was guessed and any membership in it was
-     * unknown. Must be called before the repair is reported to {@link #corrupt}, which may allow this replica to become
-     * the leader.
+     * Supplies the terms and memberships on disk after corrupt entries were repaired from a peer. The values in memory
+     * may be wrong, because an unreadable entry has a guessed term and hides any membership in it. Call this before
+     * reporting the repair to {@link #corrupt}, after which this replica may become the leader.
      */
     public void repaired(List<TermStart> terms, List<IndexedMembership> memberships) {
         if (missing.installing()) {
@@ -1037,16 +1037,16 @@ public final class RaftCore {
 
     /**
      * Returns whether the local entry at {@code prev} has a different term than the leader's entry at that index.
-     * Committed entries never conflict. That includes the entry just before the log's first index, even if corruption
-     * has made its term unknown (R21).
+     * Committed entries never conflict. Neither does the last trimmed entry if its term is unknown, because it is
+     * committed too (R21).
      */
     private boolean conflicts(long prev, long prevTerm) {
         return prev > commitIndex && log.termAt(prev) != prevTerm && !log.isUnknownFront(prev);
     }
 
     /**
-     * Starts counting votes for a new campaign. If the log has a corrupt uncommitted entry, the voters are taken from
-     * the last membership before that entry, because this replica would discard the log from that entry on if it won.
+     * Starts counting votes for a new campaign. A winner discards its log from the first corrupt uncommitted entry on.
+     * So the voters are taken from the last membership before that entry.
      */
     private void openBallot() {
         Optional<IndexedMembership> inForce =
@@ -1059,8 +1059,8 @@ public final class RaftCore {
     }
 
     /**
-     * Casts this replica's vote for itself, unless its log has lost entries that it may have acknowledged. This applies
-     * the rule for other candidates to itself: a candidate that lacks those entries gets no vote.
+     * Casts this replica's vote for itself, unless it has lost entries that it may have acknowledged. It would refuse
+     * any other candidate that lacks those entries, and makes no exception for itself.
      */
     private void vote() {
         if (held.hasLostNothing(commitIndex)) {
@@ -1071,9 +1071,10 @@ public final class RaftCore {
     }
 
     /**
-     * Asks the voters that rejected this candidate only because of corrupt entries (LOST_MORE) to disregard those
-     * entries and grant their votes. Such a voter has a longer log than the candidate, but cannot read the additional
-     * entries. Called once every voter has responded, and none has a usable entry that this log lacks.
+     * Breaks an election deadlock that corrupt entries cause. Some voters have rejected this candidate because their
+     * logs are longer, although they cannot read the extra entries (LOST_MORE). This method asks them to disregard
+     * those entries and grant their votes. Called only once every voter has responded, and none has a readable entry
+     * that this log lacks.
      */
     private void askToGiveUp() {
         LogEnd end = held.offeredEnd(commitIndex);
@@ -1113,12 +1114,12 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether this replica was a voter before a membership change that is not committed yet. Such a replica may
-     * still campaign, although learners and removed replicas otherwise never do (R53).
+     * Returns whether this replica was a voter before the latest membership change, and that change is not committed
+     * yet. Such a replica may still campaign, although non-voters otherwise never do (R53).
      *
-     * <p>For example, suppose that in the group {1, 2} only replica 1 has the entry that removes replica 1. It cannot
-     * vote for replica 2, whose log is shorter. Replica 1 must therefore win the election without its own vote, commit
-     * its removal and leave (Raft dissertation, 4.2.2).
+     * <p>For example, replicas 1 and 2 are the voters, and only replica 1 has the entry that removes replica 1. Replica
+     * 2 has a shorter log and cannot win. So replica 1 must win without its own vote, commit its removal and leave
+     * (Raft dissertation, 4.2.2).
      *
      * <p>This also works after a restart that lost the commit index, because the previous membership was committed
      * before the change was appended (R50).
@@ -1215,9 +1216,9 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether a vote request must be rejected because this replica is the leader or has heard from one within
-     * the minimum election timeout (Raft dissertation, 4.2.3). If the candidate saw the leader's process die, that
-     * period is halved, because this replica's connection may not have reported the failure yet.
+     * Returns whether a vote request must be rejected because a leader is alive (Raft dissertation, 4.2.3). A leader is
+     * alive if it is this replica, or was heard within the minimum election timeout. That period is halved if the
+     * candidate reports that the leader's process has died.
      */
     private boolean leaderIsAlive(VoteRequest m) {
         if (role == RaftRole.LEADER) {
@@ -1341,10 +1342,11 @@ public final class RaftCore {
     }
 
     /**
-     * Delays this replica's own campaign after it granted a pre-vote, to avoid a split vote. If two candidates ask each
-     * other simultaneously, the one with the lower priority, or else the higher ID, withdraws. This applies only just
-     * after the leader is known to have died or resigned. At other times, a candidate that cannot win could block one
-     * that can (R10).
+     * Delays this replica's own campaign after it granted a pre-vote, to avoid a split vote. If both replicas are
+     * campaigning, the one with the lower priority withdraws, and on a tie the one with the higher ID.
+     *
+     * <p>This applies only just after the leader has died or resigned. At other times, a candidate that cannot win
+     * could keep delaying one that can (R10).
      */
     private void waitForFastCandidate(ReplicaId candidate, VoteRequest m) {
         if (!retriesFast()) {
@@ -1451,10 +1453,11 @@ public final class RaftCore {
     }
 
     /**
-     * Records that this replica has lost an entry that it acknowledged, because its data directory was restored from an
-     * older backup (R36). Until its log reaches that entry again, it votes as if it had the entry. In the current term
-     * it votes only for the current leader, because it may have voted for that leader after the backup was taken. The
-     * caller then rejects the append, which makes the leader reset its match index for this replica.
+     * Records that this replica has lost an entry that it acknowledged, because it was restored from an older backup
+     * (R36). Until its log reaches that entry again, it votes as if it had the entry.
+     *
+     * <p>The backup may also lack this replica's vote in the current term. To avoid voting twice, it assumes that it
+     * voted for the current leader.
      */
     private void rememberLoss(ReplicaId from, LogEnd acknowledged) {
         held.rememberLoss(acknowledged);
@@ -1462,10 +1465,11 @@ public final class RaftCore {
     }
 
     /**
-     * Appends the entries of an append request that this log lacks. This is the only method in which a follower
-     * truncates its log: at a term conflict (R16), or at corrupt entries whose terms are unknown. This replica may have
-     * acknowledged those corrupt entries. It therefore persists where its log ended before the truncation, and votes as
-     * if it still had the entries until they are replaced.
+     * Appends the entries of an append request that this log lacks. This is the only place where a follower truncates
+     * its log. It does so at a term conflict (R16), or at corrupt entries whose terms are unknown.
+     *
+     * <p>This replica may have acknowledged those corrupt entries. So it first records where its log ended, and votes
+     * as if it still had them until they are replaced.
      */
     private void appendMissing(ReplicaId from, AppendRequest m, boolean replacesUnknown) {
         long prev = m.prevIndex();
@@ -1611,8 +1615,8 @@ public final class RaftCore {
         evictOldEntries();
         if (configCommitted && role == RaftRole.LEADER) {
             // A membership change has just committed. Keep replicating to any removed replica for a while, so that it
-            // learns that its removal is committed. Also send a heartbeat now, so that the others learn of the commit
-            // even if this leader removed itself and steps down.
+            // learns of the commit. Send a heartbeat now, because this leader may have removed itself and be about to
+            // step down.
             replicator.leaveAt(nowNanos + config.electionMaxNanos());
             heartbeatDue = true;
             departing = !voter;
@@ -1644,8 +1648,8 @@ public final class RaftCore {
     }
 
     /**
-     * Transfers leadership to a better replica, if there is one. A replica is better if it has a higher priority, has a
-     * complete log while this leader is still fetching older entries, or has free space while this leader's disk is
+     * Transfers leadership to a better replica, if there is one. That is a replica with a higher priority. Any eligible
+     * replica is better if this leader still lacks older entries, and any with a healthy disk if this leader's disk is
      * full. The check runs periodically and backs off after an attempt.
      */
     private void transferIfBetter() {
@@ -1824,8 +1828,8 @@ public final class RaftCore {
     }
 
     /**
-     * Returns the delay between campaigns after the leader is known to have died or resigned. It is 20 ms with default
-     * timing, which is a few round trips or two ticks.
+     * Returns the short delay between campaigns that is used when the leader has died or resigned. With default timing
+     * it is 20 ms, enough for a few network round trips.
      */
     private long shortNanos() {
         return config.heartbeatNanos() * 2 / 5;

@@ -36,8 +36,8 @@ final class RaftLogView {
      */
     private boolean frontKnown;
 
-    // A ring buffer of the entries from tailFirst to lastIndex, each in slot (index & mask). For each slot, the array
-    // 'cumulative' holds the total size of all entries appended since startup, up to and including that entry.
+    // A ring buffer of the entries from tailFirst to lastIndex, each in slot (index & mask). The parallel array
+    // 'cumulative' holds a running total of the entry sizes, so that the size of a range is one subtraction.
     private LogEntry[] ring;
     private long[] cumulative;
     private int mask;
@@ -81,8 +81,8 @@ final class RaftLogView {
     }
 
     /**
-     * Records the term that the leader reports for the entry just before this log's first index. Has an effect only if
-     * the log is empty and corruption had made that term unknown.
+     * Learns from the leader the term of the last trimmed entry, after corruption has made that term unknown here. Has
+     * an effect only while the log is empty.
      */
     void knowFront(long index, long term) {
         if (isUnknownFront(index) && lastIndex == index) {
@@ -279,9 +279,9 @@ final class RaftLogView {
             }
         }
         for (int i = 0; i < count; i++) {
-            // Copy the terms that this view already had, but only for indexes from the previous first index on, because
-            // the fetched terms cover all earlier indexes. Skip a term that is lower than the fetched ones: it was only
-            // a guess, made because the first segment file was lost.
+            // The fetched terms cover the indexes before the old start of the log. Copy the known terms for the rest.
+            // Skip a known term that is lower than the fetched ones, because it was only guessed after a segment file
+            // was lost.
             boolean applies = i == count - 1 || starts[i + 1] > oldFirst;
             if (applies && (termCount == 0 || values[i] >= termValues[termCount - 1])) {
                 pushTerm(Math.max(starts[i], oldFirst), values[i]);
@@ -334,7 +334,7 @@ final class RaftLogView {
 
     /**
      * Records that the log consists of entry 1 in term 0. That entry holds the initial membership, and was written
-     * directly to the disk when this replica joined its group.
+     * directly to the disk when this replica joined its Raft group.
      */
     void bootstrapped() {
         if (lastIndex != 0) {

@@ -6,8 +6,10 @@ import java.util.Set;
 
 /**
  * Counts the votes of one election round. Only an explicit grant counts, and this replica's own vote counts once it is
- * durable (R1, R7). Also tracks the voters that rejected the candidate with LOST_MORE: their logs are longer than the
- * candidate's, but the additional entries are corrupt.
+ * durable (R1, R7).
+ *
+ * <p>A voter may reject the candidate because its own log is longer, although its extra entries are corrupt
+ * (LOST_MORE). Such voters are tracked separately.
  */
 final class VoteTally {
 
@@ -46,8 +48,8 @@ final class VoteTally {
     }
 
     /**
-     * Returns whether every voter has either granted its vote, or reported that the entries it has beyond the
-     * candidate's log are corrupt. No voter then has a usable entry that the candidate lacks.
+     * Returns whether it is certain that no voter has a readable entry that the candidate lacks. Every voter must have
+     * either granted its vote, or reported that its extra entries are corrupt.
      */
     boolean nobodyHasMore() {
         return !voters.isEmpty()

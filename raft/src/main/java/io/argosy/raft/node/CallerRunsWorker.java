@@ -5,21 +5,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a worker either on a dedicated thread or on the thread that submits work to it. A worker runs in steps, each of
- * which processes the work that is pending. While the dedicated thread sleeps, the submitting thread runs the step
- * itself, because waking another thread costs more than the step. Bursts of work are left to the dedicated thread,
+ * Runs a worker on the thread that submits work to it, when that is cheaper than waking the worker's own thread. A
+ * worker runs in steps, each of which processes the pending work. Bursts of work are left to the worker's own thread,
  * which batches them.
  *
  * <p>Only one step runs at a time, and it sees the results of all earlier steps. A thread never waits for another
- * thread's step; the running thread checks for new work when it finishes. Because a step may run on any submitting
- * thread, callers must not hold a lock that a step may need.
+ * thread's step; the running thread checks for new work when it finishes. A submitting thread must not hold a lock that
+ * a step may need.
  */
 final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSignal {
 
     /**
-     * Work that is submitted within this time after the worker last ran counts as a burst. The submitting thread does
-     * not process such work itself, but wakes the worker's dedicated thread, so that more work can accumulate into one
-     * batch.
+     * Work that arrives within this time after the worker last ran counts as a burst. A burst is handed to the worker's
+     * own thread, so that it is processed in batches. Other work runs directly on the submitting thread.
      */
     private static final long BURST_NANOS = 50_000;
 

@@ -60,8 +60,8 @@ final class DiskScrubber {
      */
     private List<CorruptRange> counted = List.of();
     /**
-     * The log segment files that have an unrepaired corruption in redundant metadata (a copy of the header, or a record
-     * trailer). They are remembered so that the statistics count each file only once.
+     * The log segment files in which a redundant copy of metadata is corrupt and not repaired yet. They are remembered
+     * so that the statistics count each file only once.
      */
     private List<String> degraded = List.of();
     /**

@@ -64,8 +64,8 @@ final class LogApplier implements SteppedWorker {
     private volatile boolean stopped;
 
     /**
-     * The last applied index. It exceeds {@code targetIndex}, the index up to which applying was requested, only while
-     * a snapshot is being installed.
+     * The last applied index. It normally does not exceed {@code targetIndex}, but it does while a snapshot is being
+     * installed.
      */
     private volatile long appliedIndex;
 
@@ -228,8 +228,8 @@ final class LogApplier implements SteppedWorker {
             proposals.remove();
             head.listener.accept(new ProposeResult.Indeterminate(head.term));
         }
-        // Do not raise targetIndex, which allows entries to be read, to the snapshot's index yet. The local log may
-        // still hold entries up to that index that differ from the committed ones.
+        // Do not raise targetIndex to the snapshot's index yet, because readers treat all entries up to targetIndex as
+        // committed. The local log may still hold conflicting entries in that range.
         window = new AppliedEntryHasher(due.index);
         retryBatch = List.of();
         appliedIndex = due.index;
@@ -302,9 +302,10 @@ final class LogApplier implements SteppedWorker {
 
     /**
      * Completes the pending proposals whose outcome follows from the entry that was just applied. A proposal with the
-     * same index and term has succeeded. A proposal from an older term has failed, because it cannot be committed at or
-     * after a committed entry of a newer term. A local truncation alone does not fail a proposal, because another
-     * replica may still have its entry.
+     * same index and term has succeeded. A pending proposal from an older term has failed, because terms never decrease
+     * along the committed log.
+     *
+     * <p>A local truncation alone does not fail a proposal, because another replica may still commit its entry.
      */
     private void decide(LogEntry applied) {
         for (RaftProposal head = proposals.peek(); head != null; head = proposals.peek()) {

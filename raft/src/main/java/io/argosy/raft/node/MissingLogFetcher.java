@@ -25,12 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches log entries from peers to replace corrupt local entries. Also fetches entries before the start of the local
- * log that the state machine still needs, newest segment first (D2). It builds one segment at a time in a temporary
- * file, which the log writer then renames into place.
+ * Fetches log entries from peers, for two purposes. It replaces corrupt local entries. It also extends the log backward
+ * with older entries that the state machine still needs (D2). It builds one segment at a time in a temporary file,
+ * which the log writer then renames into place.
  *
- * <p>A peer's entry is accepted only if it is certainly the same as the missing entry (R32): either its index is
- * committed on both replicas, or it has the term that the local log records for that index. Runs on the thread of the
+ * <p>A peer's entry is accepted only if it is certainly the right one (R32). Either its index is committed on both
+ * replicas, or its term matches the term that the local log records. Runs on the thread of the
  * {@code BulkTransferWorker}.
  */
 final class MissingLogFetcher {
@@ -275,9 +275,8 @@ final class MissingLogFetcher {
     }
 
     /**
-     * Asks a peer for what is needed to start a new segment file. For a repair, that is the term of the entry before
-     * the segment. Entries before the start of the local log are copied one segment at a time, so for them the peer is
-     * first asked where its segment starts.
+     * Asks a peer for what is needed to start a new segment file. A repair needs the term of the entry before the
+     * segment. Extending the log backward also needs the index at which the peer's segment starts.
      */
     private void locate() {
         if (!prepending) {
@@ -389,9 +388,8 @@ final class MissingLogFetcher {
                 pace.consume(sizeOf(part.entries()), calls.nowNanos());
                 receiver.receive(part);
             } else {
-                // Starting to copy a segment from before the local log takes two requests with different start indexes.
-                // Attribute a failure of either to the index just before the local log, so that failures of all peers
-                // add up.
+                // Failures are counted per log index, to notice when every peer has failed. Extending the log backward
+                // starts with two requests for different indexes. Count both under the index just before the local log.
                 long index = prepending && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
                 if (answer.isPresent() && answer.get() instanceof BulkTransferMessages.Rejected rejected) {
                     onRejected(index, rejected.reason());
@@ -449,8 +447,8 @@ final class MissingLogFetcher {
     }
 
     /**
-     * Returns whether a corrupt entry that no peer has can be trimmed instead of repaired. The state machine must have
-     * durably applied the entry's whole segment, and must no longer need its payload.
+     * Returns whether a corrupt entry that no peer has can be trimmed instead of repaired. That requires that the state
+     * machine has durably applied the whole segment, and will not read the entry again.
      */
     private boolean canDropEntry() {
         long index = nextIndex();

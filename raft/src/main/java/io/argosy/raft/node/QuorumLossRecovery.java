@@ -33,10 +33,10 @@ import java.util.stream.Stream;
  * section 12). It works offline on the data directories of the surviving replicas, and locks them while open. Entries
  * stored only on the failed replicas are lost, even if they were acknowledged.
  *
- * <p>A membership without the failed replicas is appended to the log of the most up-to-date survivor, as the first
- * entry of a new term. All survivors store that term and a higher recovery epoch, which counts the group's forced
- * recoveries. Peers and name servers then reject replicas with an older epoch. An interrupted recovery must be repeated
- * from the start.
+ * <p>The most up-to-date survivor gets a new log entry, in a new term, with a membership that omits the failed
+ * replicas. All survivors store that term. They also increment the recovery epoch, a counter of forced recoveries.
+ * Peers and name servers reject replicas with an older epoch, so the failed replicas cannot return. An interrupted
+ * recovery must be repeated from the start.
  */
 public final class QuorumLossRecovery implements AutoCloseable {
 
@@ -68,7 +68,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
             Membership membership,
             boolean mayHaveLostMore) {}
 
-    /** A recovery plan, or the reason why the group cannot be recovered. */
+    /** A recovery plan, or the reason why the Raft group cannot be recovered. */
     public sealed interface PlanResult {
 
         record Rejected(String reason) implements PlanResult {}
@@ -76,7 +76,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
         /**
          * The changes that the recovery will write.
          *
-         * @param source the survivor whose log the group continues with
+         * @param source the surviving replica whose log is kept
          * @param membership the new membership
          */
         record RecoveryPlan(SurvivingReplica source, Membership membership, long term, long recoveryEpoch)
@@ -156,8 +156,8 @@ public final class QuorumLossRecovery implements AutoCloseable {
     /**
      * Plans the recovery without changing anything.
      *
-     * @param dead the members of the group that did not survive, which will be removed permanently
-     * @param wanted the surviving replica whose log the group continues with, or empty for the most up-to-date one
+     * @param dead the replicas that did not survive, which will be removed permanently
+     * @param wanted the surviving replica whose log is kept, or empty for the most up-to-date one
      */
     public PlanResult plan(Set<ReplicaId> dead, Optional<ReplicaId> wanted) {
         List<SurvivingReplica> survivors = survivors();
@@ -229,7 +229,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
         List<RaftMember> learners =
                 before.learners().stream().filter(l -> alive.contains(l.id())).toList();
         if (left.isEmpty()) {
-            // Only learners survive, so the replica whose log the group continues with becomes the only voter.
+            // Only learners survive, so the replica whose log is kept becomes the only voter.
             left = List.of(before.member(source.id).orElseThrow());
             learners = learners.stream().filter(l -> !l.id().equals(source.id)).toList();
         }

@@ -23,9 +23,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Implements the administrative Raft operations, which may be called from any thread. Adding a replica takes two steps.
- * First its empty data directory is assigned to the group, so that the replica accepts the leader's messages. Then the
- * replica is added to the membership. If the second step never happens, the replica waits harmlessly as a non-member.
+ * Implements the administrative Raft operations, which may be called from any thread.
+ *
+ * <p>Adding a replica takes two steps. First its empty data directory is assigned to this Raft group, so that it
+ * accepts the leader's messages. Then it is added to the membership. If the second step never happens, the replica
+ * waits harmlessly as a non-member.
  */
 final class RaftAdminOperations implements AdminOperations {
 

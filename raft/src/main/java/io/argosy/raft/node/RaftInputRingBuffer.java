@@ -16,9 +16,8 @@ import java.util.Locale;
 
 /**
  * A ring buffer of the latest inputs to the Raft event loop, which is dumped to a diagnostic file after a fatal error.
- * Each input takes eight longs, and payloads are not recorded. Recording allocates nothing, because it runs for every
- * message. Only the event loop writes to the buffer; another thread that reads it while the loop runs may see a partly
- * written record.
+ * Each input is stored as eight longs, without its payload. Recording allocates nothing, because it runs for every
+ * message. Only the event loop writes. Another thread may read, but can see a partly written input.
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals appear only in memory and in diagnostics.
 final class RaftInputRingBuffer {

@@ -44,8 +44,8 @@ final class RaftLogWriter implements SteppedWorker {
     private static final long BATCH_BYTES_MAX = 4 << 20;
     private static final long ASYNC_SYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /**
-     * With asynchronous flush, the number of unsynced bytes that triggers an fsync before the periodic one, which runs
-     * every 100 ms. Under heavy load, flushing 100 ms of writes at once would stall the next writes.
+     * With asynchronous flush, an fsync normally runs every 100 ms. It runs earlier once this many bytes are unsynced,
+     * because one large fsync would stall the following writes.
      */
     private static final long ASYNC_SYNC_BYTES = 4 << 20;
 
@@ -99,11 +99,11 @@ final class RaftLogWriter implements SteppedWorker {
     private volatile boolean stopped;
     private volatile boolean leader;
 
-    /** Whether the group uses asynchronous flush, which acknowledges before fsync (D3). */
+    /** Whether this Raft group is configured for asynchronous flush, which acknowledges entries before fsync (D3). */
     private volatile boolean async;
     /**
-     * Whether the store is currently set to asynchronous flush. This follows the requested mode, {@code async}, at the
-     * start of the next batch of writes.
+     * Whether asynchronous flush is currently in effect. A change of the requested mode, {@code async}, is copied here
+     * at the start of the next batch of writes.
      */
     private boolean asyncNow;
 
@@ -315,8 +315,8 @@ final class RaftLogWriter implements SteppedWorker {
             if (gathered instanceof WriterTask.Write write) {
                 gatherBatch(write);
             } else if (gathered instanceof WriterTask.Trim) {
-                // Fsync before trimming, because newer entries may hold the only remaining copy of data in the trimmed
-                // segments.
+                // Fsync before trimming. The state machine may have copied data from the old segments into newer
+                // entries, and those copies must be durable first.
                 sync();
             }
             if (gathered instanceof WriterTask.Write || gathered instanceof WriterTask.JoinGroup) {
@@ -615,7 +615,10 @@ final class RaftLogWriter implements SteppedWorker {
         }
     }
 
-    /** Fails the pending requests to join a group. Called after the writer thread has stopped. */
+    /**
+     * Fails the queued requests to initialize this replica's empty log with a Raft group's first membership. Called
+     * after the writer thread has stopped, so that their callers do not wait forever.
+     */
     void abandon(Consumer<CompletableFuture<Void>> fail) {
         take();
         if (gathered != null) {

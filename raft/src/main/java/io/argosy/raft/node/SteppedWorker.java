@@ -28,8 +28,8 @@ interface SteppedWorker {
     boolean hasWork();
 
     /**
-     * Returns how long this worker may sleep if no new work arrives. The caller uses the longer of this time and the
-     * delay that {@code step} last returned. Called by the thread that made that call.
+     * Returns how long this worker may sleep if no new work arrives. This can extend the delay that {@code step} has
+     * just returned, but never shortens it. Called right after {@code step}, on the same thread.
      */
     default long idleNanos() {
         return 0;

@@ -17,10 +17,9 @@ final class Checksums {
     }
 
     /**
-     * Returns the CRC-32C of the segment's epoch (a number that differs for each use of a segment file), the file
-     * position and a range of the buffer. Including the epoch and position binds a record to its location, so the same
-     * bytes fail verification at another position, in a reused file, or inside a message body. Leaves the buffer's
-     * position and limit unchanged.
+     * Returns the CRC-32C of a range of the buffer, seeded with the segment's random ID ({@code epoch}) and the file
+     * position. The seed ties a record to its location. The same bytes then fail verification anywhere else, such as in
+     * a reused file or inside a message body. Leaves the buffer's position and limit unchanged.
      */
     int seeded(long epoch, long position, ByteBuffer bytes, int from, int length) {
         crc.reset();

@@ -3,8 +3,8 @@ package io.argosy.raft.storage;
 import java.io.IOException;
 
 /**
- * Thrown when a replica's data directory cannot be opened safely, because the file with its term and vote or its
- * identity is unreadable (R3), or required files are missing. The replica must not start. An operator must restore the
+ * Thrown when a replica's data directory is too damaged to be opened safely. For example, its identity or its term and
+ * vote are unreadable (R3), or required files are missing. The replica must not start. An operator must restore the
  * directory or replace the replica.
  */
 public final class CorruptStoreException extends IOException {

@@ -24,9 +24,9 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     static final long PART_BYTES = 16 << 20;
 
     /**
-     * The bytes of a 16 MiB file region that are read with direct I/O before reads switch to the page cache. Reading
-     * more than the region's size indicates several readers, which benefit from caching. The extra quarter allows for
-     * one reader's overlapping reads.
+     * After this many bytes were read from one 16 MiB region with direct I/O, reads of that region switch to the page
+     * cache. More bytes than the region holds mean several readers, which benefit from caching. The extra quarter
+     * allows for one reader's overlapping reads.
      */
     private static final long COLD_BYTES = PART_BYTES + PART_BYTES / 4;
 
@@ -61,9 +61,8 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     private final Optional<ReopeningReadChannel> direct;
 
     /**
-     * For each 16 MiB region of the file, how many more bytes are read before the choice between direct I/O and the
-     * page cache is made again. The sign holds the current choice: positive for direct I/O, and negative for the page
-     * cache.
+     * For each 16 MiB region of the file, how many more bytes to read in the current mode before reconsidering it. A
+     * positive value means that the mode is direct I/O, and a negative one that it is the page cache.
      */
     private final Map<Long, Long> budgets = new HashMap<>();
 
@@ -124,9 +123,8 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     }
 
     /**
-     * Returns whether this read should use direct I/O instead of the page cache. The choice is made for each 16 MiB
-     * region of the file, and this read's size is added to the bytes read from its region. Synchronized because all
-     * readers share those counts, so that one page cache check serves all of them.
+     * Returns whether this read should use direct I/O instead of the page cache. The choice is made per 16 MiB region
+     * of the file, based on how much all readers together have read from it. This read is added to that count.
      */
     synchronized boolean shouldBypass(long position, int bytes) throws IOException {
         if (direct.isEmpty()) {

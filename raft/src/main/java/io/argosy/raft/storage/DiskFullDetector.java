@@ -10,9 +10,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * Distinguishes a full disk from other I/O errors. Java reports only the localized error text, not the error number, so
- * this class learns the text for a full disk by writing to /dev/full. An error may have another text, as on other
- * systems or with a quota. The text is then compared with the error from writing a test file to the same disk.
+ * Distinguishes a full disk from other I/O errors. Java reports only a localized error text, not the error number. So
+ * this class learns the text for a full disk by writing to /dev/full.
+ *
+ * <p>A quota or another operating system may produce a different text. For an unknown text, this class writes a test
+ * file to the same disk. The disk counts as full if that write fails with the same text.
  */
 final class DiskFullDetector {
 

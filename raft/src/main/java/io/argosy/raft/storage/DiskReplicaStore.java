@@ -191,7 +191,7 @@ public final class DiskReplicaStore implements ReplicaStore {
                 : Optional.of(configs.get(configs.size() - 1).membership());
     }
 
-    /** Returns the display name that the group had when this store joined it. */
+    /** Returns the display name that the Raft group had when this replica joined it. */
     public Optional<String> groupName() {
         return identity.adoption().map(JoinedGroup::groupName);
     }
@@ -227,9 +227,9 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     /**
-     * Records after a write failure, on a best-effort basis, that entries which were acknowledged before their fsync
-     * may be lost. Normally only a reboot loses such entries, but after a failed fsync the page cache may drop data
-     * that never reached the disk.
+     * Records after a write failure that acknowledged entries may be lost. This matters only with asynchronous flush,
+     * which acknowledges before fsync. After a failed fsync, the kernel may drop such entries from the page cache. Best
+     * effort, because this write can fail too.
      */
     private void recordThatMoreMayBeLost() {
         if (hardState.unsyncedSince().isEmpty()) {
@@ -250,8 +250,8 @@ public final class DiskReplicaStore implements ReplicaStore {
     @Override
     public RestoredRaftState restored(long appliedIndex) throws IOException {
         log.markLostUpTo(appliedIndex, "applied by the state machine, but not in the log");
-        // Update the file that backs up the newest memberships only now that the end of the log is known. Until now,
-        // its old contents were needed to restore the memberships in corrupt or missing entries.
+        // Update the backup file of the newest memberships. This had to wait until the end of the log was known,
+        // because recovery needed the old backup to replace lost membership entries.
         log.recordMemberships();
         List<TermStart> terms = log.terms();
         return new RestoredRaftState(
@@ -270,8 +270,9 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     /**
-     * Durably sets a higher recovery epoch, which counts the group's forced recoveries from a lost majority. Replicas
-     * with an older epoch can no longer communicate with this one. Must be called only while the replica is stopped.
+     * Durably raises the recovery epoch, which counts how often the Raft group was forcibly recovered after losing its
+     * majority. Replicas with an older epoch can no longer communicate with this one. Must be called only while the
+     * replica is stopped.
      */
     public void beginEpoch(long recoveryEpoch) throws IOException {
         if (recoveryEpoch <= identity.recoveryEpoch()) {
@@ -309,8 +310,8 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     /**
-     * Completes joining a group, by writing the initial membership from the identity file to the log as entry 1 if the
-     * log is still empty. Also called at startup, in case a crash interrupted the join.
+     * Completes joining a Raft group: if the log is still empty, writes the initial membership as entry 1. That
+     * membership is taken from the identity file. Also called at startup, in case a crash interrupted the join.
      */
     private void finishAdoption() throws IOException {
         if (identity.adoption().isEmpty() || log.lastIndex() > 0) {

@@ -4,16 +4,16 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * A checkpoint of how far the log is known to be durable. It is stored outside the segments, so that recovery can tell
- * corruption (before the checkpoint) from a torn write (after it). The checkpoint is a file position in one segment,
- * which is identified by the random number in its header (its epoch). All older segments from {@code firstIndex} on are
- * durable too.
+ * A checkpoint of how far the log is known to be durable, stored in a separate file. Recovery uses it to classify
+ * invalid data: before the checkpoint it is corruption, and after it a torn write. The checkpoint is a file position in
+ * one segment, and implies that all older segments are durable too.
  *
  * @param firstIndex the lowest log index that must exist
  * @param segmentIndex the first index of the segment that contains the checkpoint
+ * @param epoch the random ID of that segment
  * @param cuts a summary of the log truncations recorded in that segment
- * @param doubtFrom the first index of a range of corrupt entries, ending at {@code doubtTo}, that may be torn writes
- *     even though they precede the checkpoint; 0 if there is no such range
+ * @param doubtFrom the start of an exception to the rule: corrupt entries from here to {@code doubtTo} may be torn
+ *     writes, although they precede the checkpoint. 0 if there is no exception
  */
 record DurableLogEndMark(
         long firstIndex,

@@ -13,7 +13,8 @@ import java.util.UUID;
 /**
  * The file that stores a replica's term and vote, in two copies. Each save writes both copies, one after the other. A
  * crash therefore leaves at least one copy intact, and later corruption of one copy never brings back an older vote.
- * Thread-safe, because any thread may record a log write failure in this file while the log writer is saving a vote.
+ *
+ * <p>Thread-safe, because the file also records log write failures, which any thread can report.
  */
 final class HardStateFile implements Closeable {
 

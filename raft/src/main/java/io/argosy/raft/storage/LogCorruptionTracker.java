@@ -9,9 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the corruption in a log: which entries are unreadable, whether their terms are known, and which segments have
- * corruption only in redundant metadata (a copy of the header, or a record trailer). The lists are copy-on-write.
- * Updates are synchronized, because reader threads report corruption while the writer thread clears it.
+ * Tracks the corruption in a log. It knows which entries are unreadable, and whether their terms are known. It also
+ * lists segments in which only a redundant copy of metadata is corrupt.
+ *
+ * <p>The lists are copy-on-write. Updates are synchronized, because reader threads report corruption while the writer
+ * thread clears it.
  */
 final class LogCorruptionTracker {
 

@@ -17,16 +17,17 @@ final class LogMaintenanceThread implements Runnable {
     private static final Logger log = LoggerFactory.getLogger(LogMaintenanceThread.class);
 
     /**
-     * How long this thread waits, after an fsync of the log wakes it from idleness, before it records how far the log
-     * is durable ({@link DurableLogEndMark}).
+     * The delay between an fsync of the log waking this idle thread and the thread saving its checkpoint of how far the
+     * log is durable ({@link DurableLogEndMark}).
      */
     private static final int LAG_MILLIS = 5;
 
     /**
-     * The interval between rounds of background work while the log is being written. Each round records how far the log
-     * is durable and preallocates at most one chunk of zeros (10 MiB/s), and fsyncs both. With a shorter interval,
-     * those fsyncs slow down the log writer's. In measurements, 5 ms raised the p50 of a 4 KiB fsync by a third, and 20
-     * ms raised the p99 of a send by a third with three replicas on one disk.
+     * The interval between rounds of background work while the log is being written. Each round saves a checkpoint and
+     * preallocates file space, and both need an fsync. With a shorter interval, these fsyncs slow down the log writer.
+     *
+     * <p>Measured: a 5 ms interval raised the median fsync latency by a third. A 20 ms interval raised the p99 send
+     * latency by a third, with three replicas on one disk.
      */
     private static final int TURN_MILLIS = 100;
 

@@ -19,8 +19,8 @@ final class LogRecovery {
     private static final Logger log = LoggerFactory.getLogger(LogRecovery.class);
 
     /**
-     * How many bytes of the log are fully verified at startup, counted back from the position that was last recorded as
-     * durable. For older records, only the headers are read.
+     * At startup, this many of the log's newest durable bytes are fully verified. For older records, only the headers
+     * are read.
      */
     private static final long CHECKED_BYTES = 64L << 20;
 
@@ -180,8 +180,8 @@ final class LogRecovery {
     }
 
     /**
-     * Recovers the segment at the given position in the list. Returns true if the segment ends with a record of a log
-     * truncation that invalidates all later segments.
+     * Recovers the segment at the given position in the list. Returns true if the log was truncated in this segment,
+     * and all later segment files are leftovers that must be deleted.
      */
     private boolean take(List<SegmentFile> all, int at) throws IOException {
         SegmentFile candidate = all.get(at);
@@ -207,8 +207,9 @@ final class LogRecovery {
         }
         SegmentHeader header = candidate.header().get();
         prevTerm(header);
-        // A segment header repeats the membership that was in effect at its start. Use that copy if the log entry with
-        // the membership is trimmed or corrupt, because the replica must know its peers to repair the log.
+        // A segment header has a copy of the membership that was in effect at the segment's start. Use that copy if the
+        // original log entry is trimmed or corrupt. Without a membership, the replica could not ask its peers for
+        // repairs.
         header.config()
                 .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isOutdated(c))
                 .ifPresent(configs::add);
@@ -231,8 +232,8 @@ final class LogRecovery {
     }
 
     /**
-     * Returns whether the membership copied into a segment header is obsolete, because its log entry was later
-     * truncated or never committed. This is detected by comparing it with the backup of the newest memberships.
+     * Returns whether the membership in a segment header is obsolete, because its log entry was truncated after the
+     * header was written. Such a membership is missing from the backup file of the newest memberships.
      */
     private boolean isOutdated(IndexedMembership config) {
         List<IndexedMembership> newest = recorded.orElse(List.of());
@@ -355,9 +356,9 @@ final class LogRecovery {
         termsKnown.addAll(scan.termsKnown);
         doubtful.addAll(scan.doubtful);
         nextIndex = scan.lastIndex() + 1;
-        // If this segment ends with a truncation record, the next segment may be a leftover from before that
-        // truncation. The next segment's header stores how many truncations this segment had when the next one was
-        // created, so a lower count than the scan found identifies a leftover.
+        // If this segment ends with a truncation record, a crash may have kept that truncation from deleting the next
+        // segment. The next segment's header says how many truncations this segment had when the next was created. If
+        // there are more now, the next segment is such a leftover.
         boolean truncated = scan.endsWithTruncation()
                 && next.flatMap(SegmentFile::header)
                         .map(h -> h.before().epoch() == header.epoch()

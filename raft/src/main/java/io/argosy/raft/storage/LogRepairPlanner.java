@@ -22,13 +22,13 @@ record LogRepairPlanner(
         LogCorruptionTracker losses) {
 
     /**
-     * Returns the index ranges of the segments that must be rewritten, in two groups.
+     * Returns the index ranges of the segments that must be rewritten.
      *
-     * <p>The first group has the ranges with corrupt or missing entries, oldest first. Each range is either one segment
-     * with any missing entries that follow it, or a gap between segments.
+     * <p>Ranges with corrupt or missing entries come first, oldest first. Such a range is a gap between segments, or
+     * one segment with any missing entries that follow it.
      *
-     * <p>The second group has the segments whose entries are intact but whose metadata is not. Either a header copy or
-     * record trailer is corrupt, or the header states a wrong preceding term or membership.
+     * <p>Segments with intact entries but bad metadata come next. In those, a header copy or record trailer is corrupt,
+     * or the header states a wrong preceding term or membership.
      */
     List<IndexRange> patchRanges() {
         List<IndexRange> ranges = new ArrayList<>();
@@ -72,9 +72,9 @@ record LogRepairPlanner(
     }
 
     /**
-     * Returns whether the segment's header is wrong about the term or the membership in effect just before the segment.
-     * Both values are guessed when a segment is created after missing entries, and repairing those entries can show
-     * that the guess was wrong.
+     * Returns whether the segment's header is wrong about the term or the membership just before the segment. If the
+     * preceding entries were missing when the segment was created, both values were guessed. Repairing those entries
+     * can reveal a wrong guess.
      */
     boolean hasWrongHeader(LogSegment segment) {
         long before = segment.firstIndex() - 1;
@@ -83,10 +83,11 @@ record LogRepairPlanner(
     }
 
     /**
-     * Returns whether the segment's header may contain only guesses for the term and membership in effect just before
-     * the segment. That is the case if the segment was created after the preceding entries, and their terms, had been
-     * lost. A segment that is older than the loss has a reliable header. It is recognized by its header referring to a
-     * preceding segment that is now missing or shorter.
+     * Returns whether the term and membership in the segment's header may be guesses. They are guessed if the preceding
+     * entries were already lost when the segment was created.
+     *
+     * <p>If the entries were lost later, the header is reliable. In that case, it describes a preceding segment that is
+     * now missing or shorter.
      */
     boolean mayHaveWrongHeader(Optional<LogSegment> inFront, LogSegment segment) {
         SegmentHeader header = segment.header;

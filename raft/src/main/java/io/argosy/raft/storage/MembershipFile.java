@@ -129,9 +129,8 @@ final class MembershipFile implements Closeable {
     }
 
     /**
-     * Returns the given memberships with the snapshot's membership added. Local memberships between that membership's
-     * index and the snapshot's last index are dropped, because the snapshot is authoritative for that range and the
-     * local log may have missing entries.
+     * Returns the given memberships with the snapshot's membership added. The snapshot proves that its membership was
+     * still in effect at its last index. Any local membership that contradicts this is dropped.
      */
     static List<IndexedMembership> merged(List<IndexedMembership> configs, SnapshotManifest snapshot) {
         if (snapshot.config().isEmpty()) {

@@ -94,8 +94,8 @@ public interface RaftLog extends Closeable {
     List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException;
 
     /**
-     * Returns the first index after the oldest {@code bytes} of the log, or the last index if the log is smaller.
-     * Within a segment, the result is an estimate that assumes equally large entries. Thread-safe.
+     * Returns the index of the entry that lies {@code bytes} bytes after the start of the log, or the last index if the
+     * log is smaller. The result is an estimate that assumes equally large entries within a segment. Thread-safe.
      */
     long indexAfterBytes(long bytes);
 
@@ -128,9 +128,8 @@ public interface RaftLog extends Closeable {
     List<CorruptRange> damage();
 
     /**
-     * Returns whether the entry is corrupt and may be a torn write that never became durable. For such an entry, there
-     * is no evidence of whether it was torn by a crash or was corrupted after its fsync (docs/internals/raft-rules.md,
-     * section 9).
+     * Returns whether the entry is corrupt and may never have been durable. It could have been torn by a crash before
+     * its fsync, or corrupted afterward, and there is no way to tell (docs/internals/raft-rules.md, section 9).
      */
     boolean isDoubtful(long index);
 

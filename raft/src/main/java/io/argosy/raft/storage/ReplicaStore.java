@@ -23,7 +23,7 @@ public interface ReplicaStore extends Closeable {
      */
     UUID storeUuid();
 
-    /** Returns the group UUID, or empty until the store has joined a group. */
+    /** Returns the UUID of the Raft group, or empty until this replica has joined one. */
     Optional<UUID> groupUuid();
 
     /**
@@ -56,20 +56,20 @@ public interface ReplicaStore extends Closeable {
      */
     RestoredRaftState restored(long appliedIndex) throws IOException;
 
-    /** Returns the group's initial membership, as given to {@link #adopt}, even after entry 1 is trimmed. */
+    /** Returns the Raft group's initial membership, as given to {@link #adopt}, even after log entry 1 is trimmed. */
     Optional<Membership> initialMembership();
 
     /**
-     * Joins this empty store to a group by durably writing the group UUID and entry 1 (the membership, in term 0).
-     * Repeating the call with the same membership has no effect.
+     * Makes this empty store a part of a Raft group. Durably writes the Raft group's UUID, and its initial membership
+     * as log entry 1 in term 0. Repeating the call with the same membership has no effect.
      *
-     * @throws IllegalStateException if the store belongs to another group or contains entries
+     * @throws IllegalStateException if the store belongs to another Raft group or contains entries
      */
     void adopt(String groupName, Membership membership) throws IOException;
 
     /**
-     * Joins this empty store to a group like {@link #adopt(String, Membership)}, and also stores the group's recovery
-     * epoch, which counts its forced recoveries from a lost majority.
+     * Makes this empty store a part of a Raft group, like {@link #adopt(String, Membership)}. Also stores the recovery
+     * epoch, which counts how often that Raft group was forcibly recovered after losing its majority.
      */
     default void adopt(String groupName, Membership membership, long recoveryEpoch) throws IOException {
         if (recoveryEpoch != 0) {
@@ -99,10 +99,9 @@ public interface ReplicaStore extends Closeable {
     void resetLog(SnapshotManifest snapshot) throws IOException;
 
     /**
-     * Records the membership of the snapshot being installed as the one in effect at the snapshot's index, without
-     * deleting the log. That membership applies even if the log has missing entries. Must be called on the log writer
-     * thread; the change is durable on return. If the process stops before {@link #discardSnapshot()} is called, the
-     * next startup repeats this step.
+     * Prepares the log for a snapshot installation that keeps the log. It records the snapshot's membership, because
+     * the log entry with that membership may be missing. Must be called on the log writer thread; the change is durable
+     * on return. If the process stops before {@link #discardSnapshot()} is called, the next startup repeats this step.
      */
     void keepLog(SnapshotManifest snapshot) throws IOException;
 

@@ -84,8 +84,8 @@ final class SegmentIndex {
     }
 
     /**
-     * Merges the result of a fresh scan of the same segment into this index. Copies only the positions of entries that
-     * do not directly follow the previous entry in the file, because readers cannot find those by scanning forward.
+     * Updates this index after a fresh scan of the segment has found corruption. Readers cannot scan forward across
+     * corrupt or truncated data. So the position of the first entry after each such gap is copied from the scan.
      */
     void mergeBreaks(SegmentIndex scanned) {
         long[][] found = scanned.copy();
@@ -136,8 +136,8 @@ final class SegmentIndex {
 
     /**
      * Decodes a sparse index as {@link SegmentIndexFile} wrote it. First come {@code points} pairs of log index and
-     * file position. They are followed by a count and the indexes of the entries that are not adjacent to the previous
-     * entry in the file.
+     * file position. Then come a count and the log indexes of the breaks. A break is an entry that does not directly
+     * follow its predecessor in the file.
      */
     static SegmentIndex read(ByteBuffer in, int points) {
         SegmentIndex result = new SegmentIndex();

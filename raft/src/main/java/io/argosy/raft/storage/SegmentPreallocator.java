@@ -20,20 +20,23 @@ final class SegmentPreallocator implements Closeable {
     private static final int CHUNK_BYTES_MIN = 4 << 10;
     private static final int CHUNK_BYTES_MAX = 1 << 20;
     /**
-     * The minimum gap between the log's write position and the zeros being written, in chunks. The gap is 4 MiB for 1
-     * GiB segments.
+     * The minimum distance between the log's write position and the zeros being written ahead of it, in chunks. A chunk
+     * is 1 MiB with the default segment size.
      */
     private static final int LEAD_CHUNKS = 4;
-    /** How far ahead of the write position the file is preallocated, in chunks. */
+    /**
+     * How far ahead of the write position the file is preallocated, in chunks. A chunk is 1 MiB with the default
+     * segment size.
+     */
     private static final int AHEAD_CHUNKS = 32;
     /**
-     * Preallocation pauses if more than this many bytes are appended between two of its periodic steps, which equals 10
-     * MiB/s. A writer that fast does not benefit from preallocation.
+     * Preallocation pauses if the log grows by more than this many bytes between two preallocation steps. Steps are 100
+     * ms apart, so that is 10 MiB/s. A writer that fast does not benefit from preallocation.
      */
     private static final int FAST_BYTES = 1 << 20;
     /**
-     * After a burst of writes has paused preallocation, the write rate must stay low for this many periodic steps (half
-     * a second in total) before preallocation resumes.
+     * After a burst of writes, preallocation resumes once the write rate has been low for this many steps of 100 ms
+     * each.
      */
     private static final int REST_STEPS = 5;
     /** Preallocation stops when the free disk space falls below this, to leave the remaining space for log entries. */
@@ -74,9 +77,9 @@ final class SegmentPreallocator implements Closeable {
     }
 
     /**
-     * Runs a direct I/O write while no preallocation zeros are being written, because doing both at once can cause an
-     * I/O error. After a direct write, the kernel must evict the affected pages from the page cache, possibly together
-     * with adjacent pages. It reports an error if the zeros have made one of those pages dirty.
+     * Runs a direct I/O write once no preallocation is in progress, because doing both at once can cause an I/O error.
+     * After a direct write, the kernel evicts the surrounding pages from the page cache. That fails if preallocation
+     * has just made one of them dirty.
      */
     synchronized void writeDirect(Disk.DiskFile writersFile, ByteBuffer blocks, long position) throws IOException {
         awaitClaim(Long.MAX_VALUE);

@@ -169,9 +169,9 @@ final class SegmentReader {
     }
 
     /**
-     * Narrows a sparse index lookup to the entry's exact file position by skipping from entry header to entry header.
-     * This is done only if the indexed positions are far apart. That can happen after a restart, when the sparse index
-     * may list only the start of each batch of entries.
+     * Narrows a sparse index lookup to the entry's exact file position, by skipping from one entry header to the next.
+     * This is worthwhile only where the sparse index has large gaps. It can have them after a restart, when it lists
+     * only the start of each batch of entries.
      */
     private SegmentIndex.ReadPosition near(SegmentIndex.ReadPosition place, long index, long end) throws IOException {
         long stop = Math.min(end, place.nextPosition());

@@ -84,9 +84,9 @@ record SegmentRecordHeader(
     }
 
     /**
-     * A summary of the truncation records in a segment. A log truncation only appends a record, so the file may contain
-     * both an obsolete and a current entry for the same index. A reader that has missed a truncation record must
-     * therefore distrust the entries from {@code lowestIndex} on.
+     * A summary of the log truncations recorded in a segment. A truncation does not erase entries from the file, but
+     * only appends a marker record. If corruption hides such a marker, obsolete entries would look valid. This summary
+     * reveals the missing marker, and the entries from {@code lowestIndex} on are then distrusted.
      *
      * @param count the number of truncations, or -1 if it is unknown
      * @param lowestIndex the lowest log index that any of the truncations removed

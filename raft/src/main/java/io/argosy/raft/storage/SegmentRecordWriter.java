@@ -236,8 +236,8 @@ final class SegmentRecordWriter {
             }
             position += bytes;
         }
-        // Release the extra memory that an oversized record needed. Compare with twice the normal maximum size, because
-        // alignment padding makes even a normal buffer slightly exceed that size.
+        // Release the extra memory that an oversized record needed. The threshold is twice the normal maximum, because
+        // alignment makes even a normal buffer slightly larger than that maximum.
         if (memory.capacity() > 2 * STAGING_BYTES_MAX) {
             memory = ByteBuffer.allocateDirect(STAGING_BYTES_MAX);
         }

@@ -18,11 +18,10 @@ import org.slf4j.LoggerFactory;
  * Scans the records (batches of entries) of a segment file to find its valid entries, corruption and torn writes. An
  * invalid record is classified as follows (docs/internals/raft-rules.md, section 9):
  * <ol>
- *   <li>A later record, a later segment or the checkpoint of the log's durable end proves that the record was once
- *       durable. It is corrupt: its log indexes stay occupied, and the scan continues after it.
- *   <li>There is no such proof, but the record's trailer is intact, so it may have been acknowledged. It also counts as
- *       corrupt.
- *   <li>Otherwise the record is a torn write that was never acknowledged, and the log ends there.
+ *   <li>It is corrupt if it is proven to have been durable. The proof can be a later record, a later segment or the
+ *       log's checkpoint file. Its log indexes stay occupied, and the scan continues after it.
+ *   <li>It also counts as corrupt if its trailer is intact, because it may then have been acknowledged.
+ *   <li>Otherwise it is a torn write that was never acknowledged, and the log ends there.
  * </ol>
  */
 final class SegmentScanner {
@@ -140,8 +139,8 @@ final class SegmentScanner {
     }
 
     /**
-     * Returns the index that the segment is known to have durably reached, if its end is now unreadable, and otherwise
-     * 0. The entries after {@link #lastIndex()} up to that index are lost.
+     * Returns the last index of the entries that are lost at the end of the segment, or 0 if its end is readable. Those
+     * entries follow {@link #lastIndex()}. They were durable once, but can no longer be read.
      */
     long lostTo() {
         return lostTo;
@@ -199,8 +198,8 @@ final class SegmentScanner {
     private boolean truncate(SegmentRecordHeader batch) {
         applyLostTruncations(batch.cuts(), 1);
         cuts = batch.cuts();
-        // This record truncates the log at an index that the scan may not have reached. In that case the entries before
-        // that index are missing, so report them as corrupt.
+        // This record truncates the log at some index, which proves that all earlier entries existed. Report any of
+        // them that the scan has not found as corrupt.
         corrupt(batch.firstIndex() - 1, "lost before the truncation at position " + position);
         nextIndex = Math.max(nextIndex, batch.firstIndex());
         forgetFrom(batch.firstIndex(), position + batch.recordBytes());
@@ -406,8 +405,9 @@ final class SegmentScanner {
     }
 
     /**
-     * Discards the scanned entries that an unreadable truncation record may have removed from the log. Such a record
-     * exists if {@code known} counts more truncations than the scan has seen.
+     * Handles a log truncation whose marker record is unreadable, by discarding the scanned entries that it may have
+     * removed. Such a truncation is detected when the summary {@code known} counts more truncations than the scan has
+     * seen.
      */
     private void applyLostTruncations(SegmentRecordHeader.TruncationSummary known, int seenNext) {
         if (known.count() - seenNext > cuts.count() && known.lowestIndex() < nextIndex) {
@@ -429,10 +429,9 @@ final class SegmentScanner {
             long syncedTo) {}
 
     /**
-     * Searches the file from a position on for intact record headers and trailers. Their checksums cover the segment's
-     * random ID (its epoch) and their own file position, so message bytes cannot be mistaken for them. A leftover
-     * record in a reused file may still pass the checksum by chance, and is ignored because its log indexes precede
-     * this segment.
+     * Searches the file from a position on for intact record headers and trailers. Message bytes cannot be mistaken for
+     * them, because their checksums cover the file position and the segment's random ID. If an old record in a reused
+     * file matches by chance, its low log index gives it away.
      */
     private SearchResult searchAfter(long from) throws IOException {
         Optional<SegmentRecordHeader.RecordTrailer> own = Optional.empty();

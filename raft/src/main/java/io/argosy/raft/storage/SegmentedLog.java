@@ -24,13 +24,13 @@ import org.slf4j.LoggerFactory;
  * The {@link RaftLog}, stored as a sequence of segment files.
  *
  * <p>The writer thread owns all non-volatile fields. Readers use the volatile copy-on-write lists and the synchronized
- * {@link SegmentIndex}. A truncation appends a truncation record. Segments are never modified in place, except that a
- * torn tail is cut off before the next write. A reader that races with a truncation sees {@link #truncations} change,
- * and retries.
+ * {@link SegmentIndex}. A reader that races with a truncation sees {@link #truncations} change, and retries.
  *
- * <p>A file is deleted only after its removal is durably recorded, either in the checkpoint of the log's range
- * ({@link DurableLogEndMark}) or by a truncation record in an older segment. A missing file therefore means corruption, and
- * an unexpected file can be deleted.
+ * <p>Segments are never modified in place, except that a torn tail is cut off. A truncation only appends a marker
+ * record.
+ *
+ * <p>A file is deleted only after its removal is durably recorded, in the checkpoint file ({@link DurableLogEndMark})
+ * or by a truncation marker. A missing file therefore means corruption, and an unexpected file can be deleted.
  */
 final class SegmentedLog implements RaftLog {
 
@@ -401,9 +401,9 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Saves the checkpoint that records how far the log is durable. Unlike {@link #saveMark}, this overwrites both of
-     * the copies that the checkpoint file keeps. Otherwise, if the newer copy became corrupt, recovery would use the
-     * older one and expect entries that were truncated.
+     * Saves the checkpoint of how far the log is durable, into both copies that the checkpoint file keeps.
+     * {@link #saveMark} overwrites only one, which is not enough after a truncation. If recovery fell back to the older
+     * copy, it would expect entries that no longer exist.
      */
     private void fillMark() throws IOException {
         synchronized (tail) {
@@ -591,9 +591,9 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Returns whether {@code next} directly follows {@code segment}, with no missing segment between them. If so, a
-     * truncation record in {@code segment} is enough to tell recovery that {@code next} is obsolete. If not, the caller
-     * must delete the later segment files before it writes that record (compare {@link #restartAt}).
+     * Returns whether {@code next} directly follows {@code segment}, with no missing segment between them. Only then
+     * can recovery infer from a truncation marker in {@code segment} that {@code next} is obsolete. Otherwise the
+     * caller must delete the later segment files before it writes the marker (compare {@link #restartAt}).
      */
     private static boolean isNextLinked(LogSegment segment, LogSegment next) {
         return next.header.before().epoch() == segment.header.epoch() || next.firstIndex() == segment.lastIndex + 1;
@@ -734,8 +734,8 @@ final class SegmentedLog implements RaftLog {
         LogRepairPlanner repair = repair();
         int dropped = -1;
         for (int i = 0; i < all.size() && all.get(i).firstIndex() - 1 <= upToIndex; i++) {
-            // The segment that becomes the first must have a reliable header. After the trim, that header is the only
-            // source of the term and membership that precede the log.
+            // A trim must not stop at a segment whose header may contain guesses. After the trim, that header would be
+            // the only source of the term and membership that precede the log.
             Optional<LogSegment> inFront = i == 0 ? Optional.empty() : Optional.of(all.get(i - 1));
             if (!repair.hasWrongHeader(all.get(i)) && !repair.mayHaveWrongHeader(inFront, all.get(i))) {
                 dropped = i;
@@ -823,8 +823,9 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Extends the log to the given index, for entries that are known to have existed but are missing, and marks those
-     * entries as corrupt. Later entries go into a new segment, so that the next startup detects the gap again.
+     * Extends the log to the given index with placeholders for entries that once existed but are now missing. The
+     * placeholders count as corrupt. Later entries go into a new segment, so that the next startup detects the gap
+     * again.
      */
     void markLostUpTo(long index, String detail) throws IOException {
         requireSound();

@@ -21,9 +21,9 @@ final class SpareSegmentPool {
     static final String SUFFIX = ".spare";
 
     /**
-     * The pool keeps up to this many files, or as many as the log has segments if that is more. A small, busy log trims
-     * up to half of its segments at a time, and creates as many again before the next trim. A smaller pool would
-     * therefore delete files that could have been reused.
+     * The pool may always keep this many spare files. If the log has more segments than this, the pool may keep one
+     * spare file per segment. That many can be needed, because a busy log may trim half of its segments at once and
+     * then recreate them.
      */
     private static final int FILES_MIN = 2;
 

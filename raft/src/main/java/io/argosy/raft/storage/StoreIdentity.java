@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The contents of a replica's identity file: the UUID of its data directory, and the Raft group that it has joined.
- * Writing this one file makes joining a group atomic, because log entry 1 (the initial membership) can be recreated
- * from it after a crash. The layout is in {@code package-info}.
+ * The contents of a replica's identity file: the UUID of its data directory, and the Raft group that it has joined. The
+ * file includes the initial membership, from which log entry 1 can be recreated after a crash. Joining is therefore
+ * atomic. The layout is in {@code package-info}.
  *
- * @param recoveryEpoch the number of times that an operator has forcibly recovered the group; normally 0
+ * @param recoveryEpoch the number of times that an operator has forcibly recovered the Raft group; normally 0
  */
 record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> adoption, long recoveryEpoch) {
 
@@ -25,7 +25,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> adoption, long recove
      */
     private static final int FORMAT_RECOVERED = 2;
 
-    /** The name and initial membership of the group that this store joined. */
+    /** The name and initial membership of the Raft group that this replica has joined. */
     record JoinedGroup(String groupName, Membership membership) {}
 
     /** Atomically and durably replaces the identity file (R4). */

@@ -10,9 +10,10 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Detects a second process that runs on a copy of a peer's data directory. Such a duplicate must be rejected, because
- * it could vote a second time, and could mistake responses to the real peer for its own. Processes are told apart by a
- * random incarnation ID, which the two ends of a stream exchange; older versions send 0. The real peer is the process
- * that listens at the peer's address. Thread-safe.
+ * it could vote a second time or act on responses meant for the real peer.
+ *
+ * <p>Each process picks a random incarnation ID at startup, and sends it when a stream opens. Older versions send 0.
+ * The real peer is the process that listens at the peer's address. Thread-safe.
  */
 final class DuplicatePeerDetector {
 
@@ -48,8 +49,8 @@ final class DuplicatePeerDetector {
     }
 
     /**
-     * Records the incarnation ID (a random ID per process) that the peer reported when a stream to its address opened.
-     * A peer of an older version echoes this process's ID instead.
+     * Records the random process ID (incarnation) that the peer reported when a stream to its address opened. Older
+     * versions only echo the caller's ID, which is ignored.
      */
     void reached(ReplicaId peer, PeerStreamKind kind, long incarnation) {
         rejectedBy.remove(peer);
@@ -63,9 +64,9 @@ final class DuplicatePeerDetector {
     }
 
     /**
-     * Returns whether the process that listens at the peer's address has a different incarnation ID (a random ID per
-     * process) than the given one. If so, the peer has restarted, or a second process runs on a copy of its data
-     * directory.
+     * Returns whether a process other than the given one listens at the peer's address. Processes are identified by a
+     * random incarnation ID. If so, either the peer has restarted, or the given process runs on a copy of the peer's
+     * data directory.
      */
     boolean isElsewhere(ReplicaId peer, long incarnation) {
         boolean answers = false;

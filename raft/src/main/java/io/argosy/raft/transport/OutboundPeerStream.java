@@ -72,7 +72,9 @@ final class OutboundPeerStream {
         /** Called when the peer rejects this process for running on a copy of a live replica's data directory. */
         void rejectedAsCopy(String reason);
 
-        /** Called when the peer rejects this process because of a different secret, group or version. */
+        /**
+         * Called when the peer rejects this process because it has a different cluster secret, Raft group or version.
+         */
         void rejected(String reason);
 
         long nextSession();
@@ -249,8 +251,8 @@ final class OutboundPeerStream {
 
     /**
      * Returns whether the failure means "connection refused". Checks the exception type, because the message is
-     * localized. A connect timeout in the kernel throws the same type, but this class gives up on connecting before
-     * that timeout.
+     * localized. The kernel's connect timeout has the same type, but cannot occur here because this class times out
+     * first.
      */
     private static boolean isRejection(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -20,8 +20,8 @@ import java.util.List;
 final class OutboundRaftFrame {
 
     /**
-     * The size of the scratch buffer through which entry headers are written, and the rare payload that is not backed
-     * by an array.
+     * The size of the scratch buffer that is used to write entry headers. It is also used for the rare payload that has
+     * no backing array.
      */
     private static final int SCRATCH_BYTES = 128;
 

@@ -16,9 +16,9 @@ final class InjectedEnvVarDetector {
     private InjectedEnvVarDetector() {}
 
     /**
-     * Returns whether Kubernetes or Docker injected the environment variable for service discovery. An injected
-     * variable that ends in {@code _PORT} can have the same name as an Argosy setting, so it is recognized by its
-     * value, which is a URL.
+     * Returns whether Kubernetes or Docker injected this environment variable for service discovery. The name alone
+     * does not always show that, because an Argosy setting may also end in {@code _PORT}. Such a variable counts as
+     * injected if its value is a URL.
      */
     static boolean matches(String name, String value) {
         return NAME.matcher(name).matches()

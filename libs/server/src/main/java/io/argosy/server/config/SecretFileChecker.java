@@ -39,8 +39,8 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
             Pattern.compile("\\xEF\\xBB\\xBF|\\xFF\\xFE(.\\x00){4}|\\xFE\\xFF(\\x00.){4}");
 
     /**
-     * Returns an error if the file is world-readable. The check is skipped in a container, which has no other users and
-     * whose engine sets the permissions of mounted files.
+     * Returns an error if the secret file is world-readable. Inside a container the check is skipped: there are no
+     * other users, and the container engine chooses the file's permissions.
      */
     public Optional<String> mistake() {
         boolean inContainer = environment.containsKey(IN_KUBERNETES)
@@ -75,8 +75,8 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
     }
 
     /**
-     * Returns a warning if the cluster secret is easy to guess, or if its file starts with a byte order mark, which
-     * older versions treat as part of the secret.
+     * Returns a warning if the cluster secret is easy to guess. Also warns if the secret file starts with a byte order
+     * mark, because older Argosy versions treat that mark as part of the secret.
      */
     public Optional<String> warning() {
         byte[] secret;

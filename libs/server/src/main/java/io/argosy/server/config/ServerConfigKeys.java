@@ -88,8 +88,8 @@ public final class ServerConfigKeys {
     }
 
     /**
-     * Returns an error for each group of TLS settings that is only partly set, such as a certificate without its
-     * private key, and for each pair of listeners on the same port.
+     * Returns an error for each incomplete TLS setting, such as a certificate without its private key. Also returns an
+     * error for each pair of listeners on the same port.
      */
     public static List<String> conflicts(ResolvedConfig config, List<ListenAddressKeys> listeners) {
         List<String> conflicts = new ArrayList<>();

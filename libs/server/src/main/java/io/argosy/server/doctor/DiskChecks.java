@@ -29,7 +29,10 @@ public final class DiskChecks {
     private static final int FSYNC_BYTES = 4 << 10;
     private static final Duration FSYNC_GOOD = Duration.ofMillis(10);
 
-    /** The time limit for the fsync measurement, after which the samples so far are used. */
+    /**
+     * The time limit for measuring the fsync latency. When it is reached, the result is based on the samples taken so
+     * far.
+     */
     private static final Duration FSYNCS_MAX = Duration.ofSeconds(5);
 
     private static final Set<String> GOOD = Set.of("ext4", "xfs");
@@ -159,7 +162,8 @@ public final class DiskChecks {
     }
 
     /**
-     * Measures the fsync latency for at most a few seconds, by writing less than a megabyte to a temporary file.
+     * Measures the disk's fsync latency with a temporary file. The measurement takes at most a few seconds and writes
+     * less than a megabyte.
      *
      * @param harmful the latency at which slow fsyncs cause leader elections
      */

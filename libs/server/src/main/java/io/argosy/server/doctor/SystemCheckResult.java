@@ -31,16 +31,16 @@ public record SystemCheckResult(String check, Verdict verdict, String found, Str
     }
 
     /**
-     * Returns a result with the verdict PROBLEM and the given reason and fix if {@code so} is true. Returns this result
-     * if {@code so} is false or the verdict is already PROBLEM.
+     * Marks this check as a PROBLEM if the condition {@code so} is true, by returning a copy with the given reason and
+     * fix. A result that is already a PROBLEM keeps its earlier reason.
      */
     public SystemCheckResult problemIf(boolean so, String reason, String step) {
         return worseIf(so, Verdict.PROBLEM, reason, step);
     }
 
     /**
-     * Returns a result with the verdict ADVICE and the given reason and fix if {@code so} is true. Returns this result
-     * if {@code so} is false or the verdict is already ADVICE or PROBLEM.
+     * Marks this check as ADVICE if the condition {@code so} is true, by returning a copy with the given reason and
+     * fix. A result that is already ADVICE or a PROBLEM is returned unchanged.
      */
     public SystemCheckResult adviceIf(boolean so, String reason, String step) {
         return worseIf(so, Verdict.ADVICE, reason, step);

@@ -104,8 +104,8 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
     }
 
     /**
-     * Checks a resource limit. Every JVM raises its open file limit to the hard limit, so this process has the same
-     * limit as a server would.
+     * Checks a resource limit (ulimit). For open files, the checking process sees the same limit as a server would,
+     * because every JVM raises that limit to the hard limit.
      */
     private SystemCheckResult limit(
             String check, String row, long least, String otherwise, String inUnit, String inLimits) {
@@ -178,8 +178,8 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
         if (keeper.isPresent()) {
             return SystemCheckResult.fine(check, "kept by " + keeper.get().replace("timesyn", "timesyncd"), wanted);
         }
-        // Report a missing time synchronization daemon only on a systemd host whose processes are all visible. A
-        // container, or a system that hides other users' processes, may just hide the daemon.
+        // A time synchronization daemon may run without being visible, for example outside this container. So report it
+        // as missing only on a systemd host where all processes are visible.
         return machine.has("run/systemd/system") && machine.has("proc/1/comm")
                 ? SystemCheckResult.fine(check, "kept by no service", wanted)
                         .adviceIf(true, "replicas distrust a clock that is 5 s off", "sudo timedatectl set-ntp true")

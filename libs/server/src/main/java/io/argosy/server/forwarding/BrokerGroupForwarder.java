@@ -33,10 +33,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Forwards client requests to another broker group and returns the responses to the client. This is needed because not
- * all clients send each request to the broker that the topic's route names. RocketMQ's Rust push consumers receive and
- * acknowledge at their bootstrap address. Its Java clients send the recall (cancellation) of a delayed message to any
- * broker that has the topic.
+ * Forwards client requests to another broker group (a set of Raft replicas) and returns the responses to the client.
+ *
+ * <p>This is needed because some clients send a request to the wrong broker group. RocketMQ's Rust push consumers
+ * always use their bootstrap address. Its Java clients cancel a delayed message at any broker that has the topic.
  *
  * <p>If a replica does not respond, the next one is tried. This can duplicate a request, which is safe because brokers
  * deduplicate sends, receives and acknowledgements.
@@ -52,8 +52,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     private static final int ANSWER_BYTES_MAX = 8 << 20;
 
     /**
-     * The divisor for the timeout of one forwarding attempt: a replica gets a third of the call's remaining time. It
-     * applies only to calls that this server can answer itself if no replica responds.
+     * One attempt to forward a call may take a third of the call's remaining time, which leaves time to try another
+     * replica. This applies only to calls that this server can answer itself as a last resort.
      */
     private static final int TRY_PARTS = 3;
 
@@ -64,8 +64,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     private final Map<ClientRpcMethod, MethodDescriptor<ByteString, ByteString>> methods = new HashMap<>();
     private final Map<InetSocketAddress, ManagedChannel> channels = new ConcurrentHashMap<>();
     /**
-     * Limits the forwarded calls in flight; each call counts as one byte of this {@code ByteBudget}. Topic route
-     * lookups, which every client needs, have a separate limit so that long polls cannot block them.
+     * Limits the number of forwarded calls in flight. The {@code ByteBudget} serves as a plain counter here, with one
+     * unit per call. Topic route lookups have a separate limit, so that long polls cannot block them.
      */
     private final ByteBudget slots = new ByteBudget(IN_FLIGHT_MAX, 0);
 
@@ -98,8 +98,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     }
 
     /**
-     * Forwards a call to a broker group, with a fallback for calls that this server can also answer, though less
-     * accurately. Each replica that is tried gets only a third of the time left until the call's deadline.
+     * Forwards a call to a broker group. Use this for calls that this server can also answer itself, though less
+     * accurately. A replica that does not respond within a third of the call's remaining time is skipped.
      *
      * @param otherwise handles the call locally if no replica responds or too many calls are in flight; runs on any
      *     thread
@@ -109,8 +109,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     }
 
     /**
-     * Forwards a call to a broker group, and waits for a slow replica until the call's deadline, so that the call does
-     * not run twice. Falls back to running the call on this server only if it cannot be forwarded.
+     * Forwards a call to a broker group. A slow replica gets until the call's deadline, because trying elsewhere could
+     * execute the call twice.
      *
      * @param otherwise handles the call locally if no replica is reachable or too many calls are in flight; runs on any
      *     thread
@@ -223,9 +223,9 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     }
 
     /**
-     * Passes the responses of a forwarded call from the broker to the client, one at a time. It requests the next
-     * response only after the client has read the previous one. It first reserves memory for a response of the maximum
-     * size, because the real size is unknown in advance.
+     * Passes the responses of a forwarded call from the broker to the client, one at a time. The next response is
+     * requested only after the client has read the previous one. Its size is unknown in advance, so memory is reserved
+     * for the largest possible response.
      */
     private static final class ResponseRelay extends ClientCall.Listener<ByteString> {
 

@@ -21,12 +21,12 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Determines which broker group must handle a request. A topic can span several broker groups, but each queue,
- * delivered or delayed message, and transaction belongs to exactly one.
+ * Determines which broker group must handle a request. A topic can span several broker groups, but each queue, message
+ * and transaction belongs to exactly one.
  *
  * @param topic the request's topic, or empty if it has none
- * @param named tests whether a broker group name is the one that the request refers to; always false if the request
- *     refers to no particular group
+ * @param named tests whether the request refers to the broker group with the given name; always false if the request
+ *     refers to no broker group
  */
 public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
 
@@ -92,8 +92,8 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
     }
 
     /**
-     * Returns a resolver that selects the broker group that owns the queue. It uses the queue's broker name, which
-     * clients copy from the topic's route, and which names either a broker group or one of its replicas.
+     * Returns a resolver that selects the broker group that owns the queue. The owner is found through the queue's
+     * broker name, which is the name of either a broker group or one of its replicas.
      */
     private static RequestOwnerGroupResolver queue(MessageQueue queue) {
         String broker = queue.getBroker().getName();
@@ -118,9 +118,9 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> named) {
     }
 
     /**
-     * Selects the broker group for the request. The order of preference is: the group that the request refers to, a
-     * group that hosts the topic, the group that would create the topic, and any group. Returns empty if there are no
-     * broker groups.
+     * Selects the broker group that should handle the request, or returns empty if the cluster has none. In order of
+     * preference, that is the one that the request names, one that hosts the topic, the one that would create the
+     * topic, or any other.
      */
     public Optional<BrokerGroup> in(RouteSource routes) {
         List<BrokerGroup> groups = routes.groups();

@@ -8,8 +8,9 @@ import io.grpc.ServerInterceptor;
 import java.time.InstantSource;
 
 /**
- * Adds the arrival time to the headers of each call, replacing any value that the client sent. The timestamp of the
- * request's signature is compared with this time, so that a signature stays valid for as long as its stream is open.
+ * Adds the arrival time to the headers of each gRPC call, replacing any value that the client sent. Authentication
+ * measures the age of the call's signature at this time, not at the current time. A signature therefore does not expire
+ * while its stream is open.
  */
 public final class ArrivalTimeInterceptor implements ServerInterceptor {
 

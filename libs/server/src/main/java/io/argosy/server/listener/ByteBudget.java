@@ -14,18 +14,21 @@ import java.util.concurrent.atomic.AtomicLong;
  * A limit on the bytes that are in memory at one time. An instance represents either the overall limit that all
  * connections share (the pool), or the usage of one user or connection within that limit (a share).
  *
- * <p>Two rules keep callers from starving each other. First, large reservations must leave a quarter of the limit free
- * for small ones. Second, a caller may not reserve more in total than then remains free. So one caller gets at most
- * half of the limit, two callers get a third each, and something is always left for the next caller. Small reservations
- * may exceed a caller's limit by a little, so that its large sends do not block its own acknowledgements.
+ * <p>Two rules keep callers from starving each other:
+ * <ul>
+ *   <li>Large reservations must leave a quarter of the overall limit free for small ones.
+ *   <li>A caller may hold at most as many bytes as remain free. One caller therefore gets at most half of the overall
+ *       limit, and two callers get a third each. Small reservations may exceed this a little, so that a caller's large
+ *       sends do not block its own acknowledgements.
+ * </ul>
  *
  * <p>Thread-safe. A lock is taken only while reservations are waiting.
  */
 public final class ByteBudget {
 
     /**
-     * The size up to which a memory reservation may use the last quarter of the limit, which larger reservations must
-     * leave free.
+     * The largest memory reservation that counts as small. A quarter of the memory limit is set aside for small
+     * reservations.
      */
     public static final int SMALL_BYTES_MAX = 64 << 10;
 
@@ -99,9 +102,9 @@ public final class ByteBudget {
     }
 
     /**
-     * Tries to reserve the given number of bytes, without waiting. Two exceptions let a very large request proceed: the
-     * overall limit is ignored if nobody has reserved anything, and the per-caller limit is ignored if this caller has
-     * reserved nothing.
+     * Tries to reserve the given number of bytes, without waiting. A very large request must be able to proceed
+     * eventually. So the overall limit is ignored while no memory is reserved at all, and the per-caller limit is
+     * ignored while this caller holds none.
      *
      * @return whether the bytes were reserved; if so, the caller must release them once with {@link #release}
      */
@@ -126,10 +129,10 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves memory for data that a client can send without waiting for HTTP/2 flow control. Such data may exceed the
-     * normal memory limits by a quarter. A well-behaved client never needs that margin.
+     * Reserves memory for data that the client has sent before the server could apply backpressure. Such data may
+     * exceed the normal memory limits by 25 %.
      *
-     * @return false if the data does not fit even with the margin, in which case the call must be aborted
+     * @return false if the data still does not fit, in which case the call must be aborted
      */
     boolean takeUnsolicited(long bytes) {
         long tolerated = pool.max + pool.max / 4;
@@ -174,8 +177,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Returns how many of the {@code wanted} bytes one operation should use now: at most the unreserved memory divided
-     * by {@code parts}. Up to {@link #SMALL_BYTES_MAX} bytes are always allowed. Reserves nothing.
+     * Suggests how many of the {@code wanted} bytes one operation should use now, without reserving them. The result is
+     * capped at the free memory divided by {@code parts}, but the cap is never below {@link #SMALL_BYTES_MAX}.
      */
     public long share(long wanted, int parts) {
         return Math.max(Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.max - pool.taken.get()) / parts));
@@ -193,12 +196,11 @@ public final class ByteBudget {
 
     /**
      * Reserves the bytes as soon as enough memory is free. Waiting reservations are granted in arrival order, skipping
-     * those that do not fit yet. A caller cannot add a reservation if it already has as many waiting as the wait queue
-     * has free places.
+     * those that do not fit yet. One caller may fill at most about half of the wait queue.
      *
      * @param admitted runs once the bytes are reserved, possibly before this method returns, on the thread that freed
      *     the space; must not block
-     * @return the pending reservation, or empty if the wait queue is full
+     * @return the waiting reservation, or empty if the wait queue has no room for this caller
      */
     public Optional<PendingReservation> await(long bytes, Runnable admitted) {
         PendingReservation last = new PendingReservation(bytes, admitted);

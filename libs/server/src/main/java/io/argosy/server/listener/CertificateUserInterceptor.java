@@ -7,9 +7,11 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Adds the user named in the client's TLS certificate to the headers of each call. A server of the cluster that
- * forwards a call sets this header itself, along with one that marks the call as forwarded. Both are removed if anyone
- * else sends them. The header that says that the client is on another machine is accepted from anyone.
+ * Adds a header with the user named in the client's TLS certificate to each gRPC call.
+ *
+ * <p>When another server of the cluster forwards a call, that server sets the user header and marks the call as
+ * forwarded. A client could forge these two headers, so they are removed from clients' calls. Anyone may send the
+ * header that marks a client as remote.
  */
 final class CertificateUserInterceptor implements ServerInterceptor {
 

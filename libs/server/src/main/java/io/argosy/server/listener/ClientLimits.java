@@ -10,10 +10,9 @@ import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 public final class ClientLimits {
 
     /**
-     * The memory limits for requests and for responses are each the heap size divided by this number, or the direct
-     * memory limit divided by it if that is smaller. The fraction is small because real usage is several times the
-     * limit: a request or response is in memory twice while it is processed, and other replicas forward the same amount
-     * again.
+     * Requests may use an eighth of the JVM's memory, and responses another eighth. The JVM's memory is the heap size
+     * or the direct memory limit, whichever is smaller. The fraction is small because real usage is several times
+     * higher: data is copied during processing, and other replicas forward requests too.
      */
     private static final int MEMORY_PARTS = 8;
 
@@ -124,16 +123,16 @@ public final class ClientLimits {
     }
 
     /**
-     * Returns the part of the memory for long-lived client state ({@link #sessions}) that all anonymous callers share
-     * for their waiting fetch requests.
+     * Returns the memory limit that all anonymous callers share for their waiting fetch requests. It is a part of the
+     * limit for long-lived client state ({@link #sessions}).
      */
     public ByteBudget anonymousSessions() {
         return anonymousSessions;
     }
 
     /**
-     * Returns the limit on the memory of HTTP/2 streams whose call has ended but whose response the client has not
-     * read; see {@link UnreadResponseCounter}.
+     * Returns the memory limit for finished calls whose response the client has not read yet. Each such call keeps its
+     * HTTP/2 stream in memory; see {@link UnreadResponseCounter}.
      */
     ByteBudget endedStreams() {
         return endedStreams;

@@ -45,16 +45,15 @@ public final class ClientListenerFactory {
     public static final Duration UNAUTHENTICATED_REQUEST_MAX = Duration.ofSeconds(5);
 
     /**
-     * The maximum request size that gRPC accepts. It is above the server's own request size limit, so that a moderately
-     * oversized request gets a RocketMQ error status. For a request above this size, gRPC aborts the call, which bounds
-     * memory use.
+     * The request size above which gRPC aborts the call, to bound memory use. The server's own request size limit is
+     * lower. A request between the two limits therefore gets a proper RocketMQ error status.
      */
     static final int INBOUND_BYTES_MAX = 16 << 20;
 
     /**
-     * The shortest interval at which a client may send keepalive pings. gRPC's default would disconnect the clients in
-     * use: the Argosy client pings every 10 s, RocketMQ's C++ client every 60 s while idle, and its Java client every
-     * 300 s.
+     * The shortest interval at which a client may send keepalive pings. With gRPC's default, clients would be
+     * disconnected for pinging too often. The Argosy client pings every 10 s, RocketMQ's C++ client every 60 s while
+     * idle, and its Java client every 300 s.
      */
     private static final long PERMITTED_PING_SECONDS = PeerEndpoints.PERMITTED_PING_SECONDS;
 
@@ -97,8 +96,8 @@ public final class ClientListenerFactory {
     }
 
     /**
-     * Wraps a service that needs no authentication and responds immediately, so that its calls get the request size and
-     * time limits of unauthenticated callers.
+     * Applies strict limits on request size and arrival time to a gRPC service that anyone may call without
+     * authentication. The service must respond immediately.
      */
     public static ServerServiceDefinition withSmallRequests(BindableService service) {
         return ServerInterceptors.intercept(service, new ServerInterceptor() {

@@ -51,8 +51,8 @@ public final class ClientPortTls {
     private static final Duration RENEWED_BEFORE = Duration.ofDays(14);
 
     /**
-     * The divisor of a short-lived certificate's lifetime that gives its renewal period: it is reported as due for
-     * renewal in the last fifth of its lifetime. Renewal tools normally replace it before then.
+     * A short-lived certificate is reported as due for renewal in the last fifth of its lifetime. Renewal tools
+     * normally replace it before then.
      */
     private static final int LAST_PART = 5;
 
@@ -216,14 +216,17 @@ public final class ClientPortTls {
     }
 
     /**
-     * Returns whether the port requests client certificates. If it does not, other servers cannot present theirs
-     * either.
+     * Returns whether the client port requests a TLS certificate from its callers. If it does not, other servers that
+     * connect to this port cannot identify themselves with a certificate either.
      */
     boolean asksForCertificates() {
         return encryption.authority().isPresent();
     }
 
-    /** Returns whether the peer is another server of the cluster, which forwards its clients' calls. */
+    /**
+     * Returns whether the caller in this TLS session is another server of the cluster, rather than a client. Servers
+     * connect to the client port to forward calls.
+     */
     boolean isServer(SSLSession session) {
         return encryption.authority().isPresent() && peers.isServer(session);
     }

@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Pauses accepting new connections while too many accepted ones have not yet been checked against the connection limit.
- * Each accepted connection holds a file descriptor, so a burst could otherwise use up the descriptors that the Raft log
- * needs.
+ * Slows down the accepting of connections during a burst. A connection takes a file descriptor when it is accepted, but
+ * is checked against the connection limit only later. A burst could thus use up the descriptors that the Raft log
+ * needs. So accepting pauses while too many connections are still unchecked.
  *
  * <p>This class is a buffer allocator because Netty asks the allocator how many connections to accept at a time, and
  * gRPC offers no other access to its listening socket. It runs on the accept thread, except for the timer that ends a
@@ -26,8 +26,9 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
     private static final Executor PAUSE = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Runnable::run);
 
     /**
-     * The maximum number of consecutive 5 ms pauses in accepting connections. A pause waits for accepted connections to
-     * be checked against the connection limit, and would never end if some of them closed before being checked.
+     * The maximum number of consecutive pauses, of 5 ms each, before the listener accepts connections again. The
+     * listener pauses until earlier connections have been checked against the connection limit. A connection that
+     * closes early is never checked, so the wait needs a bound.
      */
     private static final int PAUSES_MAX = 100;
 

@@ -22,22 +22,22 @@ final class ConnectionLimit {
     private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);
 
     /**
-     * The minimum interval between two counts of the process's open file descriptors. Counting is expensive, and mostly
-     * only the number of client connections changes in between, which this class tracks itself.
+     * The minimum interval between two counts of the process's open file descriptors, because counting is expensive.
+     * Between counts, this class only tracks the client connections that open and close.
      */
     private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * The process's file descriptor limit divided by this number is how many rejected connections may stay open at once
-     * to receive an error message.
+     * Connections that exceed the limit may stay open briefly to receive an error message. Together they may use at
+     * most 1/40 of the process's file descriptors.
      */
     private static final int NOTIFY_DIVISOR = 40;
 
     /**
-     * The maximum number of client addresses for which the server remembers that it closed their last rejected
-     * connection without an error message.
+     * The maximum number of client addresses in {@code closedSilently}. That set remembers which clients were rejected
+     * without an error message, so that their next attempt gets one.
      */
     private static final int MACHINES_MAX = 10_000;
 
@@ -162,9 +162,9 @@ final class ConnectionLimit {
      * Returns whether a rejected connection may stay open to receive an error message. If so, it is counted until
      * {@link #notified} is called.
      *
-     * <p>For each client address, only every second rejection gets a message. The first connection is closed without
-     * one, because a gRPC client tries its next server address only if the connection fails. A client that comes back
-     * is told the reason.
+     * <p>A gRPC client tries its next server address only if the connection fails. So a client's first rejected
+     * connection is closed without a message. If the client comes back, it is told the reason. The two treatments then
+     * alternate.
      */
     boolean mayNotify(SocketAddress client) {
         synchronized (closedSilently) {

@@ -6,17 +6,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits how fast one caller can make a server decompress data, as a defense against small requests that become huge.
+ * Limits how fast one caller can make a server decompress data, as a defense against small requests that become huge. A
+ * caller is a user, or a connection that has no user.
  *
- * <p>A request may always decompress to 16 times its size or to 64 KiB, because that work is proportional to the bytes
- * that the caller has sent. Anything beyond that counts against the rate limit of the user, or of the connection if
- * there is no user, even if the request then fails. Thread-safe.
+ * <p>Each request has a free allowance of 16 times its compressed size, and at least 64 KiB. Decompressed bytes beyond
+ * that count against the caller's rate limit, even if the request then fails. Thread-safe.
  */
 public final class DecompressionRateLimiter {
 
     /**
-     * The decompressed bytes per second that one user or connection may cause. Only the bytes beyond 16 times a
-     * request's compressed size, and beyond 64 KiB, are counted.
+     * The rate limit of one user or connection, in decompressed bytes per second. Only unusually compressible requests
+     * count against it.
      */
     public static final int BYTES_PER_SECOND = 128 << 20;
 
@@ -31,8 +31,8 @@ public final class DecompressionRateLimiter {
     private final LongSupplier nanoClock;
 
     /**
-     * For each user name or anonymous connection, the time at which its decompression so far would have finished at the
-     * allowed rate. A time in the future means that the caller is over the rate limit.
+     * For each user or anonymous connection, the time from which it is within the decompression rate limit again. Each
+     * counted byte moves that time forward.
      */
     private final Map<Object, Long> paidNanos = new ConcurrentHashMap<>();
 
@@ -70,9 +70,9 @@ public final class DecompressionRateLimiter {
     }
 
     /**
-     * Returns how many nanoseconds a caller must wait until it is within the decompression rate limit again. A negative
-     * result is unused allowance, which is capped at one second. A wait of more than one second can only mean that the
-     * clock was set back, and is returned as 0.
+     * Returns how many nanoseconds a caller must wait until it is within the decompression rate limit again. A caller
+     * that is below the limit gets a negative result, down to minus one second. Waits never exceed one second, so a
+     * longer one means that the clock was set back, and is ignored.
      */
     private static long debtNanos(long paidNanos, long nowNanos) {
         long debt = paidNanos - nowNanos;

@@ -49,9 +49,8 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
     }
 
     /**
-     * Allows the requests of the current gRPC call to exceed 64 KiB when decompressed. The decompressed bytes count
-     * against the decompression rate limit of the user, or of the connection if the user is empty. Call this only while
-     * the call is starting.
+     * Lifts the 64 KiB limit on the decompressed size of the current gRPC call's requests. A rate limit applies
+     * instead: that of the user, or of the connection if the user is empty. Call this only while the call is starting.
      */
     static void admit(String user, ClientConnection connection) {
         CallerSlot slot = SLOT.get();

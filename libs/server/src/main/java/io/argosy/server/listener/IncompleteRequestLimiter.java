@@ -4,18 +4,17 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits, across all connections, the number of calls whose request is still arriving but does not count against any
- * caller's memory limit. The code calls these "on probation". They come from callers that are unauthenticated or have
- * used up their request memory.
+ * Limits the number of calls whose request is still arriving and has no memory reserved for it. Such calls come from
+ * callers that are unauthenticated or have reached their memory limit. The code calls them "on probation".
  *
- * <p>When there are too many such calls, the oldest one is aborted. A legitimate request arrives right after its
- * headers, so it completes before it becomes the oldest. Thread-safe.
+ * <p>When the server has too many such calls, the oldest one is aborted. This rarely hits a legitimate call, whose
+ * request arrives right after its headers. Thread-safe.
  */
 final class IncompleteRequestLimiter {
 
     /**
-     * The maximum number of calls with a partly received request that does not count against any caller's memory limit.
-     * Each call can buffer one HTTP/2 flow-control window, so together they use at most 8 MiB.
+     * The maximum number of calls whose request is still arriving and has no memory reserved for it. Each call can
+     * buffer 64 KiB, so together they use at most 8 MiB.
      */
     static final int CALLS_MAX = 128;
 

@@ -52,14 +52,18 @@ final class RequestFlowController implements Http2LocalFlowController {
     private final Http2LocalFlowController flow;
 
     /**
-     * The key under which each HTTP/2 stream stores its flow-control state. A unary call registered with
-     * {@link #expect} stores its {@link RequestSizeListener} until its first data frame, and then a
-     * {@link PartialRequest}. Any other call stores null, {@link #KEPT_SMALL}, {@link #PROMPT} or the user's
-     * {@link ByteBudget} until its first data frame, and then a {@link StreamMessageMemoryTracker}.
+     * The key under which each HTTP/2 stream stores its flow-control state. The type of that state changes when the
+     * first data frame arrives:
+     * <ul>
+     *   <li>A unary call registered with {@link #expect} goes from a {@link RequestSizeListener} to a
+     *       {@link PartialRequest}.
+     *   <li>Any other call starts with null, {@link #KEPT_SMALL}, {@link #PROMPT} or the user's {@link ByteBudget}. It
+     *       then gets a {@link StreamMessageMemoryTracker}.
+     * </ul>
      */
     private final Http2Connection.PropertyKey key;
 
-    /** The key under which an HTTP/2 stream with a time limit stores the action that cancels that limit. */
+    /** The key under which an HTTP/2 stream stores the action that cancels its timeout for receiving a request. */
     private final Http2Connection.PropertyKey probationKey;
 
     private final ClientLimits limits;
@@ -214,8 +218,9 @@ final class RequestFlowController implements Http2LocalFlowController {
     }
 
     /**
-     * Enlarges the HTTP/2 flow-control window of the call that is currently starting. That call's handler must limit
-     * its own memory use. Has no effect on a call that {@link #keepSmall} has restricted.
+     * Enlarges the HTTP/2 flow-control window of the call that is currently starting, so that its client can send more
+     * data at once. The call's handler must then limit its own memory use. Has no effect on a call that
+     * {@link #keepSmall} has restricted.
      */
     void widen(int windowBytes) throws Http2Exception {
         if (newest().getProperty(key) != KEPT_SMALL) {

@@ -46,8 +46,8 @@ final class StreamMessageMemoryTracker {
     interface StreamControl {
 
         /**
-         * Resumes a stream that was paused while waiting for memory, by returning the withheld {@code keptBytes} to its
-         * HTTP/2 flow-control window.
+         * Resumes a stream that was paused while waiting for memory. The pause withheld {@code keptBytes} from the
+         * stream's HTTP/2 flow-control window, and this method gives them back.
          */
         void resume(int keptBytes);
 
@@ -109,8 +109,8 @@ final class StreamMessageMemoryTracker {
         boolean unsolicited = bytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX;
         endProbation = call.probation();
         if (unsolicited && endProbation.isPresent()) {
-            // Reserve no memory for a small message that has a time limit. Otherwise, unauthenticated callers could use
-            // up the memory that is set aside for small requests.
+            // A small message that must arrive within a time limit gets no memory reservation. Such messages may come
+            // from unauthenticated callers, who could otherwise use up the memory for small requests.
             return;
         }
         if (bytes <= bytesMax && (unsolicited ? budget.takeUnsolicited(bytes) : budget.take(bytes))) {
@@ -151,8 +151,8 @@ final class StreamMessageMemoryTracker {
     }
 
     /**
-     * Records that gRPC has consumed the given bytes. Returns false while a message waits for memory; the bytes must
-     * then not be returned to the HTTP/2 flow-control window, which pauses the client.
+     * Records that gRPC has consumed the given bytes. Returns whether they may be returned to the HTTP/2 flow-control
+     * window. The result is false while a message waits for memory, which pauses the client.
      */
     boolean consumed(int bytes) {
         if (waiting.isEmpty()) {

@@ -12,8 +12,8 @@ public final class UnreadResponseCounter {
     public static final int STREAM_BYTES = 4 << 10;
 
     /**
-     * The number of unread responses that a connection may have even when the server-wide memory limit for them is
-     * reached. This keeps slow clients from causing failures for other clients.
+     * Every connection may have this many unread responses, even if the server's memory for unread responses is used
+     * up. Slow clients therefore cannot make the calls of other clients fail.
      */
     private static final int ALWAYS_ALLOWED = 16;
 

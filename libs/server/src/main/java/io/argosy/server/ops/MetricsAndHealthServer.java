@@ -14,8 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The HTTP server for {@code /metrics} (Prometheus text), {@code /livez} (always 200) and {@code /readyz} (200, or 503
- * with one line per reason, followed by any notes for operators). It has no authentication and is meant for loopback.
+ * The HTTP server for metrics and health probes. It has no authentication and is meant for the loopback interface.
+ * <ul>
+ *   <li>{@code /metrics} returns the metrics in Prometheus text format.
+ *   <li>{@code /livez} always returns 200.
+ *   <li>{@code /readyz} returns 200 if the process is ready, and otherwise 503 with one line per reason. Any notes for
+ *       operators follow.
+ * </ul>
  */
 public final class MetricsAndHealthServer implements AutoCloseable {
 

@@ -64,8 +64,8 @@ public final class ServerMetrics implements AutoCloseable {
     }
 
     /**
-     * Returns the metrics in Prometheus text format 0.0.4. Synchronized, because the actions registered with
-     * {@code beforeScrape} replace time series, which a concurrent scrape could be reading.
+     * Returns the metrics in Prometheus text format 0.0.4. Scrapes run one at a time, because each scrape first
+     * rebuilds some time series that another scrape could be reading.
      */
     public synchronized String scrape() {
         beforeScrape.forEach(Runnable::run);

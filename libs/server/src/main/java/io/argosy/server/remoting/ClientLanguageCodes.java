@@ -3,8 +3,8 @@ package io.argosy.server.remoting;
 import java.util.List;
 
 /**
- * Converts between names and the numbers with which a RocketMQ remoting client identifies its programming language and
- * version in each request header.
+ * Converts the codes in a RocketMQ remoting header to names and back. The codes identify the client's programming
+ * language and its RocketMQ version.
  */
 public final class ClientLanguageCodes {
 
@@ -43,9 +43,9 @@ public final class ClientLanguageCodes {
     }
 
     /**
-     * Returns whether the client can handle an IPv6 address in a message's store host field, which names the broker
-     * that stored the message. The C++ client and Java clients before 4.6.0 cannot decode such an address, and the Go
-     * client cannot connect to it.
+     * Returns whether the client accepts an IPv6 address as a message's store host, which is the broker that stored the
+     * message. RocketMQ's C++ client and its Java clients before 4.6.0 cannot decode such an address. Its Go client
+     * cannot connect to it.
      */
     public static boolean supportsIpv6Hosts(int number, int version) {
         return name(number).equals("JAVA") && version >= OF_460;

@@ -12,8 +12,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Forwards a remoting producer's transaction commit or rollback to the leader of the broker group that stores the
- * transactional message. It also runs on name servers, because a producer that has never sent to the topic has no
- * route, and sends the request to its name server. Apache Flink's RocketMQ sink commits through such a producer.
+ * transactional message.
+ *
+ * <p>This handler also runs on name servers. A producer that has never sent to the topic knows no broker for it, and so
+ * sends the commit to its name server. Apache Flink's RocketMQ sink does that.
  */
 public final class EndTransactionHandler {
 
@@ -22,8 +24,8 @@ public final class EndTransactionHandler {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * The maximum size of a commit or rollback request whose signature a name server forwards to a broker. The limit
-     * exists because the signed bytes travel in gRPC headers.
+     * The maximum size of a transaction commit or rollback that a name server forwards together with its signature. The
+     * broker needs the signed bytes to verify that signature, and they must fit into gRPC headers.
      */
     private static final int RELAYED_BYTES_MAX = 3000;
 
@@ -46,17 +48,16 @@ public final class EndTransactionHandler {
     }
 
     /**
-     * Encodes the ticket (the broker's internal ID) of a delayed or uncommitted transactional message for use in
-     * RocketMQ's offset message ID, in the field that normally holds a log position (ADR 29).
+     * Encodes the ID ("ticket") of a delayed or uncommitted transactional message as a fake log position. RocketMQ
+     * clients expect a log position inside the message ID that a send returns (ADR 29).
      */
     public static long pendingPosition(long ticket) {
         return PENDING | ticket;
     }
 
     /**
-     * Extracts the ticket (the broker's internal ID) of an uncommitted transactional message from the log position
-     * field of its RocketMQ offset message ID. Also accepts a ticket without the marker bits, which earlier versions
-     * wrote.
+     * Decodes the ID ("ticket") of an uncommitted transactional message from the fake log position that the client was
+     * given for it. Also accepts a plain ticket, which earlier versions gave out.
      */
     public static long ticket(long position) {
         return position & ((1L << TICKET_BITS) - 1);
@@ -105,9 +106,9 @@ public final class EndTransactionHandler {
     }
 
     /**
-     * Returns a pattern that matches the signed bytes of a request that ends the given transaction with the given
-     * outcome. It looks for the values of the fields bname, commitLogOffset and commitOrRollback. These are adjacent,
-     * because clients sign the values sorted by field name.
+     * Returns a pattern that tests whether a producer has signed this outcome for this transaction. Clients sign the
+     * values of a request's fields, sorted by field name. The pattern matches three adjacent values: bname (the broker
+     * name), commitLogOffset (which identifies the transaction) and commitOrRollback.
      */
     static Pattern signedPart(String brokerGroup, long ticket, TransactionResolution outcome) {
         return Pattern.compile(Pattern.quote(brokerGroup) + "(/\\d{1,3})?" + pendingPosition(ticket)

@@ -17,9 +17,9 @@ import java.util.List;
 final class FrameWriter {
 
     /**
-     * The size of a buffer into which outgoing frames are copied. A frame body of at least this size is written without
-     * being copied. Once this many bytes are queued, they are flushed early, so that Netty's backpressure accounts for
-     * them.
+     * The size of a buffer in which small outgoing frames are combined. Bodies of at least this size are written
+     * without a copy. It is also the amount of queued data that triggers an early flush, so that Netty's backpressure
+     * sees that data.
      */
     static final int BUFFER_BYTES = 16 << 10;
 

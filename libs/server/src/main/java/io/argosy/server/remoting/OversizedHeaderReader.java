@@ -4,11 +4,11 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 
 /**
- * Reads the header of a remoting frame that is too large to buffer, and keeps only the fields that are needed to send
- * an error response.
+ * Reads the header of a remoting frame that is too large to buffer. It keeps only what an error response needs, such as
+ * the request ID.
  *
- * <p>A binary header begins with these fields. In a JSON header they can come after the oversized data, so the
- * top-level object is copied without the content of nested objects and long strings.
+ * <p>A binary header has those fields at its start. A JSON header can have them anywhere, so it is copied without the
+ * content of nested objects and long strings.
  */
 final class OversizedHeaderReader {
 
@@ -110,7 +110,7 @@ final class OversizedHeaderReader {
      */
     RemotingFrame frame() {
         if (RemotingFrame.isBinary(second)) {
-            kept.putInt(0).putInt(0); // Append a length of 0 for both the remark and the fields.
+            kept.putInt(0).putInt(0); // Append an empty error text and an empty list of named fields.
         }
         return RemotingFrame.decode(second, kept.flip());
     }

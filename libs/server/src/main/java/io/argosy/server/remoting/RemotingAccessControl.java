@@ -8,8 +8,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Authenticates the requests of remoting clients by their access key and signature. Also checks the permissions for
- * requests that are not translated into gRPC calls, which would check them otherwise. Thread-safe.
+ * Authenticates the requests of remoting clients by their access key and signature. Most requests then become internal
+ * gRPC calls, which check permissions. This interface checks the permissions for the remaining requests. Thread-safe.
  */
 public interface RemotingAccessControl {
 

@@ -11,8 +11,8 @@ public interface RemotingClientState {
     String PRODUCER = "producer:";
 
     /**
-     * Returns the client ID to use in the in-process gRPC calls that the server makes on behalf of one of this client's
-     * producer or consumer groups.
+     * Returns the client ID under which the server acts for one of this client's producer groups or consumer groups.
+     * The server sends that ID in the internal gRPC calls into which it translates the client's requests.
      */
     String clientId(String group);
 

@@ -34,10 +34,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The Netty handler of one remoting connection: it decodes request frames and writes response frames.
  *
- * <p>The port is shared with a gRPC server, which still regards this connection as a gRPC connection that has sent
- * nothing. After two minutes, the gRPC server writes HTTP/2 closing frames, which this handler drops. When the gRPC
- * server stops, it closes the connection, and this handler delays the close until the outstanding responses are
- * written.
+ * <p>The port belongs to a gRPC server, which still regards this connection as a silent gRPC connection. That has two
+ * effects. After two minutes, the gRPC server writes HTTP/2 closing frames, which this handler drops. At shutdown, the
+ * gRPC server closes the connection, which this handler delays until all responses are written.
  */
 public final class RemotingConnection extends ByteToMessageDecoder
         implements ChannelOutboundHandler, NonGrpcProtocol.Handler {
@@ -53,7 +52,10 @@ public final class RemotingConnection extends ByteToMessageDecoder
      */
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** How long a client may fail to read its responses, or take to send a large frame, before it is disconnected. */
+    /**
+     * The time after which a slow client is disconnected. It applies to a client that does not read its responses, and
+     * to one that is still sending a single large frame.
+     */
     private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
@@ -104,7 +106,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     // These fields are used on the connection's thread.
     private long lastFrameNanos;
     private long grantedBytes;
-    /** The memory limit within which memory is reserved for the large frame that is currently arriving. */
+    /** The memory budget that pays for the large frame that is currently arriving. */
     private Optional<ByteBudget> frameMemory = Optional.empty();
     /**
      * The user who signed the connection's most recent request with a valid access key, or empty if there has been no
@@ -259,8 +261,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     /**
-     * Overrides Netty's decoder so that reading can be paused. The superclass requests another read whenever no message
-     * was passed down the pipeline. This handler never passes one on, so that would defeat {@link #readIfPossible}.
+     * Keeps Netty from requesting another socket read on its own. The superclass would do so every time, because this
+     * handler passes no messages down the pipeline. {@link #readIfPossible} could then never pause reading.
      */
     @Override
     public void channelReadComplete(ChannelHandlerContext channel) {
@@ -492,8 +494,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     /**
-     * Flushes the queued frames before the connection is closed. This is needed only on the event loop: a close from
-     * another thread is queued behind the flush that is already scheduled.
+     * Flushes the queued frames before the connection is closed. Does nothing outside the event loop, because a close
+     * from another thread runs after the flush that is already scheduled.
      */
     private void flushPending() {
         if (context().executor().inEventLoop()) {

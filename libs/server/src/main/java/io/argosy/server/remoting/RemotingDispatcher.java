@@ -31,8 +31,8 @@ import java.util.function.Supplier;
 public final class RemotingDispatcher implements NonGrpcProtocol {
 
     /**
-     * How long a route request is delayed, instead of being rejected at once, if the broker does not accept remoting
-     * clients yet. This is shorter than the clients' request timeout of 3 s.
+     * How long a route request waits if the broker does not accept remoting clients yet. Only then is it rejected. The
+     * wait is shorter than the clients' request timeout of 3 s.
      */
     private static final long OPENING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -51,10 +51,9 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     /**
      * The dependencies that the dispatcher has only on a broker, and not on a name server.
      *
-     * @param group the name of the broker's group
+     * @param group the name of the broker group to which this broker belongs
      * @param operators the admin service, which checks the permissions of its callers
-     * @param closed supplies, for each request, the reason why remoting clients are not accepted yet, or empty if they
-     *     are accepted
+     * @param closed supplies the reason why remoting clients are not accepted yet, or empty if they are accepted
      */
     public record BrokerExtension(
             String group,

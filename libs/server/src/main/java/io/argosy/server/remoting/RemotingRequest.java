@@ -36,8 +36,9 @@ public final class RemotingRequest {
     public static final int TEXT_BYTES_MAX = 512 << 10;
 
     /**
-     * The response fields that tell RocketMQ's C++ client that a committed-offset query failed, so that it retries in
-     * its next rebalance. That client would take an error code or a timeout to mean that no offset is committed.
+     * The special response that tells RocketMQ's C++ client that looking up a committed offset has failed. The client
+     * then retries in its next rebalance. An error code would not work, because the client takes any error or timeout
+     * to mean "no offset is committed".
      */
     private static final Map<String, String> CPP_OFFSET_QUERY_FAILED = Map.of("offset", "-2");
 
@@ -60,8 +61,8 @@ public final class RemotingRequest {
     public volatile String user = "";
 
     /**
-     * The time at which the request's access key was verified or, for a user identified by a client certificate, at
-     * which that certificate was issued.
+     * The time since which the user's credential is known to be valid, for revocation checks. For an access key, that
+     * is when the key was verified. For a client certificate, it is when the certificate was issued.
      */
     volatile long userSinceMillis;
 
@@ -156,16 +157,16 @@ public final class RemotingRequest {
     }
 
     /**
-     * Returns the client's namespace if the cluster keeps that namespace's topics and groups apart from those of other
-     * namespaces. Otherwise returns an empty string.
+     * Returns the client's namespace if that namespace is isolated, which means that it has its own topics and consumer
+     * groups. Otherwise returns an empty string.
      */
     public String isolatedNamespace() {
         return connection.clients().namespaces().isolated(namespace());
     }
 
     /**
-     * Returns the client ID to use in the in-process gRPC calls that handle this request for the given producer or
-     * consumer group.
+     * Returns the client ID under which the server acts for the given producer group or consumer group. The server
+     * sends that ID in the internal gRPC calls into which it translates this request.
      */
     public String clientId(String group) {
         return connection.state().clientId(group);
@@ -272,8 +273,8 @@ public final class RemotingRequest {
     }
 
     /**
-     * Returns a copy of this request on whose behalf background gRPC calls can be made, even after this request is
-     * answered. The copy never sends a response, and keeps only the data that identifies the client.
+     * Returns a copy of this request for background work that continues after the response has been sent. The copy
+     * keeps only the client's identity, so that it can make gRPC calls for that client. It never sends a response.
      */
     public RemotingRequest detached(Consumer<String> failed) {
         RemotingRequest beside = new RemotingRequest(connection, frame.withoutContent(ABOUT_CLIENTS));
@@ -301,8 +302,8 @@ public final class RemotingRequest {
     }
 
     /**
-     * Sets the action that replaces the default error response when an admin call made for this request is rejected for
-     * invalid credentials or missing permissions.
+     * Overrides how this request is answered if the admin service rejects the client's credentials or permissions. By
+     * default, the client gets a permission error.
      */
     public void onDenied(Consumer<String> action) {
         denial = action;
@@ -380,8 +381,8 @@ public final class RemotingRequest {
     }
 
     /**
-     * Schedules the action on the connection's thread, so that it runs after the callback of the current in-process
-     * call has returned. The action may safely propose a Raft log entry.
+     * Schedules the action on the connection's thread, so that it runs after the current callback has returned. Unlike
+     * that callback, the action may safely propose a Raft log entry.
      */
     public void next(Runnable action) {
         connection.later(0, () -> run(action));

@@ -26,7 +26,7 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
     }
 
     /**
-     * Records that the request's user had messages of a topic redelivered to a consumer group.
+     * Records that the request's user asked for a topic's messages to be delivered to a consumer group again.
      *
      * @param topic the topic name, including its namespace
      */
@@ -45,8 +45,8 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
     }
 
     /**
-     * Writes an audit event, unless the request has no user. The audit log would wrongly show an event without a user
-     * as the action of someone who holds the cluster secret.
+     * Writes an audit event, but only if the request has a user. In the audit log, an empty user stands for a holder of
+     * the cluster secret, which would be wrong here.
      */
     private void record(
             Kind kind, String user, RemotingRequest request, String action, String resource, String details) {

@@ -25,10 +25,12 @@ import java.util.stream.Stream;
 /**
  * Tells remoting clients which brokers and queues a topic has (its route).
  *
- * <p>Clients retry a failed send immediately only if the route lists a second broker name. Each replica of a broker
- * group is therefore listed under its own broker name, and all these names lead to the same queues. The first name is
- * for reading and writing, and the others are for writing only. If a replica fails, its name points to a live replica
- * instead of being removed. Removing it would change the queue count, which applications use to select a queue.
+ * <p>A client retries a failed send immediately only if the route lists a second broker name. The route therefore lists
+ * each replica of a broker group under its own name, although all replicas have the same queues. Consumers read only
+ * through the first name.
+ *
+ * <p>The name of a failed replica stays in the route and points to a live replica. Removing it would change the queue
+ * count, which applications use to select a queue.
  */
 public final class RemotingRouteHandler {
 
@@ -73,7 +75,7 @@ public final class RemotingRouteHandler {
 
     void route(RemotingRequest request) {
         if (request.text("topic").equals(CREATE_TOPIC_KEY)) {
-            sendRoute(request, CREATE_TOPIC_KEY); // This topic has no namespace, and shows only broker addresses.
+            sendRoute(request, CREATE_TOPIC_KEY); // This placeholder topic's route reveals only broker addresses.
             return;
         }
         String topic = request.full(request.text("topic"));
@@ -82,8 +84,10 @@ public final class RemotingRouteHandler {
 
     /**
      * Responds with the list of the cluster's brokers, without a permission check. Only live replicas are listed,
-     * because admin tools query each address. The address table has every broker name that routes use, because
-     * RocketMQ's dashboard looks them up there. The cluster's member list has only one name per broker group.
+     * because admin tools query each address.
+     *
+     * <p>Routes list one broker group under several broker names. The response's address table has all these names,
+     * because RocketMQ's dashboard looks them up. Its member list has only one name per broker group.
      */
     void brokers(RemotingRequest request) {
         boolean quoted = isQuoted(request);
@@ -111,9 +115,9 @@ public final class RemotingRouteHandler {
     }
 
     /**
-     * Handles a request to change the key-value configuration of a RocketMQ name server. The entry that lists the queue
-     * counts of an ordered topic is accepted and ignored. Clients need it only if a route omits an unavailable broker,
-     * and Argosy's routes always list all queues. Any other entry is rejected.
+     * Handles a request to change the key-value configuration of a RocketMQ name server. Argosy has no such
+     * configuration, and rejects all entries except the queue counts of an ordered topic. That entry is accepted and
+     * ignored: Argosy's routes always list all queues, so clients do not need it.
      */
     static void changeKeyValueConfig(RemotingRequest request) {
         if (request.text("namespace").equals("ORDER_TOPIC_CONFIG")) {
@@ -192,8 +196,8 @@ public final class RemotingRouteHandler {
             return singleQueue(source.availableGroups().stream(), Permission.READ_WRITE);
         }
         if (topic.equals(CREATE_TOPIC_KEY)) {
-            // Give RocketMQ's placeholder topic for topic creation a route without usable queues. A producer that finds
-            // no route for its own topic falls back to this route, and would otherwise send to its queues.
+            // A producer that finds no route for its topic falls back to the route of RocketMQ's placeholder topic
+            // TBW102. List no usable queues in that route, so that the producer does not send to them.
             Stream<BrokerGroup> groups = source.availableGroups().stream();
             return singleQueue(groups.filter(group -> group.autoCreateQueues().isPresent()), Permission.NONE);
         }
@@ -246,8 +250,8 @@ public final class RemotingRouteHandler {
     }
 
     /**
-     * Returns whether routes may direct remoting clients to the replica: it must be live and accept remoting clients.
-     * If no live replica of its group is known to accept them, being live is enough.
+     * Returns whether routes may direct remoting clients to the replica. It must be live and accept remoting clients.
+     * If no live replica of its broker group is known to accept them, being live is enough.
      */
     public static boolean isAvailable(BrokerGroup group, Replica replica) {
         return replica.connected()

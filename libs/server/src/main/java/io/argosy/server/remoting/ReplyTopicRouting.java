@@ -5,12 +5,12 @@ import io.argosy.wire.route.RouteSource.BrokerGroup;
 import java.util.List;
 
 /**
- * Routes the reply in RocketMQ's request-reply pattern to the broker group that received the request message, because
- * the requesting client is connected only to that group.
+ * Routes replies in RocketMQ's request-reply pattern. A reply must reach the broker group that received the request,
+ * because the requesting client is connected only there.
  *
- * <p>A client sends a reply to the topic {@code CLUSTER_REPLY_TOPIC}, where {@code CLUSTER} is the value of a property
- * of the request message. In a cluster with several broker groups, that value is {@code argosy-GROUP}, and the route of
- * the reply topic contains only the named broker group.
+ * <p>The responder reads a cluster name from the request message, and sends its reply to the topic {@code <cluster
+ * name>_REPLY_TOPIC}. With several broker groups, that cluster name is {@code argosy-<broker group>}. The reply topic's
+ * route then lists only that broker group.
  */
 public final class ReplyTopicRouting {
 

@@ -70,8 +70,8 @@ final class RequestAuthenticator {
             return false;
         }
         request.user = identity.isKnown() ? identity.user() : connection.user();
-        // Record when the credential was valid, for revocation checks: now for an access key, and the time of issue for
-        // a certificate.
+        // Record since when the credential is known to be valid, for revocation checks. That is now for an access key,
+        // and the time of issue for a certificate.
         request.userSinceMillis = identity.isKnown() ? clock.millis() : connection.userSinceMillis();
         if (!keys.admits(request.user)) {
             request.respond(
@@ -92,8 +92,8 @@ final class RequestAuthenticator {
         String accessKey = request.textOr(ACCESS_KEY, "");
         audit.failedLogin(request, accessKey, why);
         RemotingConnection connection = request.connection;
-        // Delay the rejection to slow down the guessing of secrets, but only for small requests. A large request is
-        // slow to send anyway, and during the delay its memory would not count against any limit.
+        // Delay the rejection to slow down the guessing of secrets. Do not delay it for a large request, which would
+        // occupy untracked memory meanwhile. Large requests are slow to send anyway.
         boolean small = request.frame.body().size() <= ByteBudget.SMALL_BYTES_MAX;
         if (!accessKey.isEmpty() && small && delayed.add(connection)) {
             connection.later(WRONG_SECRET_DELAY_NANOS, () -> {
@@ -138,8 +138,9 @@ final class RequestAuthenticator {
         }
         AuthenticationResult ofOldClient =
                 keys.identify(accessKey, signed(request.frame, SIGNATURE, UNIQUE_KEY_QUERY), signature, inEveryMode);
-        // Old clients leave one field out of the signature. If the signature matches in that form, use that result even
-        // if it is a rejection, so that a disabled user is told the real reason.
+        // Old clients leave one field out of the signature, so the signature was checked again without that field. If
+        // it matches now, use this second result even if it is a rejection. A disabled user then learns the real
+        // reason.
         return ofOldClient.isUnknownKey() ? identity : ofOldClient;
     }
 

@@ -21,8 +21,8 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
     private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * The client's timeout divided by this number is the time reserved for sending the response before the deadline.
-     * The margin is generous because sending is slower when many calls end at the same time.
+     * The last fifth of a call's timeout is reserved for sending the response. The margin is generous because sending
+     * is slower when many calls end at the same time.
      */
     private static final int ANSWER_PARTS = 5;
 
@@ -48,8 +48,8 @@ record ClientCallDeadline(long deadlineNanos, long answerNanos, boolean endless,
     }
 
     /**
-     * Schedules the action to run after 30 s if the call has no deadline, to deal with a client that does not read its
-     * response. Does nothing for a call with a deadline, which gRPC ends itself.
+     * Runs the action after 30 s if the call has no deadline. Such a call would otherwise stay open forever if the
+     * client never reads its response. Does nothing for a call with a deadline, which gRPC ends itself.
      */
     void whenReadTooSlowly(Runnable action) {
         if (endless) {

@@ -44,8 +44,7 @@ public final class ClientGrpcServiceFactory {
      * Creates a factory for a server that authenticates all RPC methods in the same way.
      *
      * @param admissions authenticates the headers of a call; called on any thread
-     * @param namespaces supplies the namespaces whose topics and consumer groups are kept apart from all others; called
-     *     on any thread
+     * @param namespaces supplies the namespaces that have their own topics and consumer groups; called on any thread
      */
     public ClientGrpcServiceFactory(
             Function<ClientHeaders, HeaderAuthResult> admissions,
@@ -79,11 +78,11 @@ public final class ClientGrpcServiceFactory {
     }
 
     /**
-     * Builds a gRPC service whose {@link ClientRpcMethod}s pass their unparsed requests to one handler.
+     * Builds a gRPC service that passes all its requests, unparsed, to one handler. Two kinds of request are rejected
+     * first: those larger than {@link ClientListenerFactory#REQUEST_BYTES_MAX}, and those without a client ID. Only
+     * heartbeats may omit the client ID.
      *
-     * @param calls handles each call on a network thread. Requests larger than
-     *     {@link ClientListenerFactory#REQUEST_BYTES_MAX} are rejected before they reach it. So are requests without a
-     *     client ID, except for heartbeats
+     * @param calls handles each call on a network thread
      */
     public ServerServiceDefinition service(BindableService methods, Consumer<IncomingCall> calls) {
         return service(methods, calls, Map.of());

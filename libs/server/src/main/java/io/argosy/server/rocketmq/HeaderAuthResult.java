@@ -5,14 +5,14 @@ import io.argosy.wire.access.AuthenticationResult;
 import java.util.Optional;
 
 /**
- * The result of authenticating a call's headers, before the server reserves memory for the request.
+ * The result of authenticating a gRPC call from its headers, before its request is read.
  *
- * @param identity the caller; the memory for the request and responses counts against its user's limit, or against its
- *     connection's limit if it has no user
- * @param unauthenticated whether the caller needs an access key and this server has not verified one, in which case the
- *     request must arrive within a short time limit
- * @param rejection the error to send if an unauthenticated caller's request is too large to be read; empty if this
- *     server forwards calls to brokers, which authenticate them
+ * @param identity the caller, whose memory limit applies to the call. A caller without a user gets the limit of its
+ *     connection
+ * @param unauthenticated whether an access key is required but has not been verified. The request must then arrive
+ *     within a short time limit
+ * @param rejection the error for an unauthenticated caller whose request is too large. Empty on a server that leaves
+ *     authentication to the brokers
  */
 public record HeaderAuthResult(AuthenticationResult identity, boolean unauthenticated, Optional<Status> rejection) {
 

@@ -151,8 +151,8 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /**
-     * Returns the client's namespace if the cluster keeps that namespace's topics and groups apart from all others.
-     * Otherwise returns an empty string.
+     * Returns the client's namespace if that namespace is isolated, which means that it has its own topics and consumer
+     * groups. Otherwise returns an empty string.
      */
     public String namespace() {
         return namespace;
@@ -190,9 +190,9 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /**
-     * Reserves memory for a partly received request. If the caller is unauthenticated or no memory is free, sets a time
-     * limit for the request to arrive instead. The call is not rejected at this point, because some error responses
-     * must echo parts of the request.
+     * Reserves memory for a partly received request. If the caller is unauthenticated or no memory is free, the request
+     * must instead arrive within a time limit. The call cannot be rejected yet, because some error responses must quote
+     * parts of the request.
      */
     private void chargeIncomplete(long bytes) {
         if (endProbation.isEmpty() && (admission.unauthenticated() || !count(bytes))) {
@@ -214,8 +214,8 @@ public final class IncomingCall implements RequestSizeListener {
         } else if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
         } else if (count(0)) {
-            // Cancel the time limit for receiving the request. It is no longer needed, because the call now waits for
-            // memory in a bounded queue, which limits the number of such calls.
+            // Cancel the timeout for receiving the request. That timeout keeps incomplete calls from piling up. This
+            // call now waits for memory in a bounded queue, which does the same.
             endProbation.ifPresent(Runnable::run);
             if (admission.unauthenticated()) {
                 requests = connection.limits().unauthenticatedRequests();
@@ -263,8 +263,8 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /**
-     * Increases the call's memory reservation to the request's decompressed size, because only its compressed size was
-     * known before. The request stays in memory until the client half-closes the call.
+     * Increases the call's memory reservation from the request's compressed size to its decompressed size. This is
+     * needed because the request stays in memory until the client half-closes the call.
      *
      * @return false if the call has ended and the request must be discarded
      */
@@ -460,7 +460,7 @@ public final class IncomingCall implements RequestSizeListener {
             if (countedAnswerBytes > 0 && !call.isReady()) {
                 time.whenReadTooSlowly(this::resetStream);
             }
-            unread = stream != 0; // A remoting connection has no streams, and limits its unread responses itself.
+            unread = stream != 0; // Stream ID 0 means a remoting connection, which tracks its unread responses itself.
             if (unread) {
                 connection.unreadResponses().add();
             }

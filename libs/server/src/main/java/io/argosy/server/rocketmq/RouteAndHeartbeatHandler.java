@@ -100,9 +100,9 @@ public final class RouteAndHeartbeatHandler {
     }
 
     /**
-     * Builds a placeholder route for a Python client that lacks permission for the topic. The route points back to the
-     * endpoints that the client queried, so that its next request is rejected instead. The Python client reports that
-     * rejection to its application, but would hide the reason for a failed route lookup.
+     * Builds a fake route for a Python client that lacks permission for the topic. That client would hide a route
+     * lookup error from its application, but it does report the errors of later requests. So the fake route points back
+     * to the queried servers, which reject the next request.
      */
     private static QueryRouteResponse routeBack(QueryRouteRequest request, String namespace) {
         Resource topic = request.getTopic();

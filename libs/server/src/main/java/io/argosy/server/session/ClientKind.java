@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The kinds of client that servers support. The order of the constants must not change, because each ordinal equals the
- * number of the corresponding RocketMQ client type. Replicas send these numbers to each other and to admin tools.
+ * The kinds of client that servers support. Do not reorder the constants: each ordinal is also RocketMQ's number for
+ * that client type. Replicas send these numbers to each other and to admin tools.
  */
 public enum ClientKind {
     UNSPECIFIED,

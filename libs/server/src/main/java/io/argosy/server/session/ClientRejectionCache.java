@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Remembers why a client's settings were rejected, so that any replica can return the reason from the client's next
- * route lookup (QueryRoute). Many clients report only route lookup errors to their application. The reason cannot be
- * recomputed for the lookup, because a lookup names no consumer group. Thread-safe.
+ * Remembers why a client's settings were rejected. Many RocketMQ clients hide that error from their application, but do
+ * report a failed route lookup. So the server repeats the error at the client's next route lookup. It cannot check the
+ * settings again there, because a lookup names no consumer group. Thread-safe.
  */
 public final class ClientRejectionCache {
 

@@ -29,8 +29,8 @@ import java.util.function.Function;
 public final class ClientSettingsNegotiator {
 
     /**
-     * The maximum number of subscriptions per consumer. It is limited because both the replica to which the consumer is
-     * connected and the leader store and scan the list.
+     * The maximum number of subscriptions per consumer. The limit bounds the cost of storing and scanning the list,
+     * which both the leader and the consumer's replica do.
      */
     public static final int SUBSCRIPTIONS_MAX = 4096;
 

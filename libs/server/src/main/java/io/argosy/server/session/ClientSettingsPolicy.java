@@ -9,10 +9,10 @@ import java.util.List;
  *
  * @param bodyBytesMax the maximum message body size, 4 MiB by default; 0 would stop all producers
  * @param sendAttempts the maximum attempts per send, including the first; 3 by default
- * @param sendBackoff the backoff after TOO_MANY_REQUESTS; by default 500 ms, doubling up to 4 s. Together with the time
- *     for which the server lets each call wait for a leader, it lets a send survive about 10 s without one
- * @param receiveBatchSize the maximum messages per response to a push consumer, unless its client type is offered
- *     larger batches; 32 by default
+ * @param sendBackoff the backoff after TOO_MANY_REQUESTS; by default 500 ms, doubling up to 4 s. With the defaults, a
+ *     send survives about 10 s without a leader
+ * @param receiveBatchSize the maximum messages per response to a push consumer; 32 by default. Some client types get
+ *     larger batches
  * @param longPolling the long polling timeout of push consumers, in whole seconds; 20 s by default
  * @param deliveryAttempts the maximum delivery attempts to a push consumer before dead-lettering, including the first;
  *     17 by default

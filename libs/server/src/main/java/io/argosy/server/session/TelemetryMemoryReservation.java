@@ -4,8 +4,8 @@ import io.argosy.server.listener.ByteBudget;
 import java.util.stream.Stream;
 
 /**
- * Reserves memory for one Telemetry stream (the long-lived control stream of a RocketMQ gRPC client) and for the topic
- * names that the client declares on it. The memory counts against the caller's part of the server-wide limit for client
+ * Reserves memory for one Telemetry stream, which is the long-lived control stream of a RocketMQ gRPC client. The
+ * reservation includes the topic names that the client declares. It counts against the server's memory limit for client
  * sessions.
  */
 final class TelemetryMemoryReservation {
@@ -17,8 +17,8 @@ final class TelemetryMemoryReservation {
     private static final int NAME_OVERHEAD_BYTES = 64;
 
     /**
-     * The memory up to which a client's Telemetry stream is accepted even if other callers have used up the server-wide
-     * limit for client sessions.
+     * A client's control (Telemetry) stream that needs at most this much memory is accepted even if other callers have
+     * used up the memory for client sessions.
      */
     private static final int ORDINARY_BYTES_MAX = 8 << 10;
 

@@ -39,16 +39,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the Telemetry streams of RocketMQ gRPC clients. On this long-lived stream, a client sends its settings, and
- * the server responds to them and sends commands. A closed stream does not imply that its client has stopped.
+ * Serves the Telemetry streams of RocketMQ gRPC clients. On this long-lived control stream, a client sends its
+ * settings, and the server responds and sends commands. A closed stream does not imply that its client has stopped.
  *
- * <p>A client opens one stream for each list of server addresses that it knows, so after a replica fails, it can have
- * two streams to this server. A new stream must not replace the old one, because a client reopens a closed stream after
- * one second.
+ * <p>A client can have several streams to this server, because it opens a new one when its list of server addresses
+ * changes. The server keeps the old stream open, because the client would reopen it after one second.
  *
- * <p>A stream starts unregistered and gets no commands. It becomes registered when the client's settings are accepted
- * and authorized, and unregistered again if later settings are denied. A stream that stays unregistered is closed after
- * 30 s.
+ * <p>A stream is registered, and can be sent commands, only while the client's latest settings are accepted. A stream
+ * that stays unregistered is closed after 30 s.
  */
 public final class TelemetryStreamHandler
         implements ServerCallHandler<ByteString, ByteString>, TransactionCheckStreams {
@@ -68,9 +66,9 @@ public final class TelemetryStreamHandler
     private static final int STREAMS_OF_A_CLIENT_MAX = 8;
 
     /**
-     * How many times the response to a client's settings is resent to a Node.js client that uses several topics. That
-     * client ignores the response until it has the routes of all its topics, and without a resend it would receive no
-     * messages for minutes.
+     * How often the server repeats its settings response to a Node.js client that uses several topics. That client
+     * ignores the response until it has the routes of all its topics. Without a repeat, it would receive no messages
+     * for minutes.
      */
     private static final int RESEND_COUNT = 5;
 
@@ -92,9 +90,9 @@ public final class TelemetryStreamHandler
     private final Set<ClientStream> open = ConcurrentHashMap.newKeySet();
 
     /**
-     * The clients that have announced their termination, whose next Telemetry stream must be closed at once. A RocketMQ
-     * Java client that terminates within a second of a stream failure still opens a new stream, and its {@code close()}
-     * blocks until the server ends that stream.
+     * The clients that have announced their shutdown. Any Telemetry stream that they still open is closed at once.
+     * RocketMQ's Java client can open one during shutdown, and its {@code close()} then blocks until the server ends
+     * that stream.
      */
     private final Set<String> departed = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
         @Override
@@ -117,8 +115,7 @@ public final class TelemetryStreamHandler
     /**
      * Creates an instance that authorizes clients and reports their activity, for brokers.
      *
-     * @param namespaces supplies the namespaces whose topics and consumer groups are kept apart from all others; called
-     *     on any thread
+     * @param namespaces supplies the namespaces that have their own topics and consumer groups; called on any thread
      */
     public TelemetryStreamHandler(
             ClientSettingsNegotiator answer,
@@ -198,8 +195,9 @@ public final class TelemetryStreamHandler
     }
 
     /**
-     * Checks a client's permissions for the consumer group or topics that it names in a unary call, such as a
-     * heartbeat, and its user's connection quota. Returns the error to send, or empty if the call is allowed.
+     * Authorizes a unary call such as a heartbeat. The client needs permission for the consumer group or topics that it
+     * names, and its user must be within the connection quota. Returns the error to send, or empty if the call is
+     * allowed.
      */
     public Optional<io.argosy.proto.v2.Status> problem(
             ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
@@ -260,8 +258,8 @@ public final class TelemetryStreamHandler
     }
 
     /**
-     * Closes the Telemetry streams of clients whose topic and group names resolve differently after a change of the
-     * cluster's namespaces. Those clients then reconnect and resend their settings.
+     * Closes the Telemetry streams of clients whose namespace has been added to or removed from the cluster. The full
+     * names of their topics and consumer groups have changed, so they must reconnect and resend their settings.
      */
     public void endRenamed() {
         open.stream().filter(ClientStream::isRenamed).forEach(stream -> stream.close(Status.OK));
@@ -370,8 +368,8 @@ public final class TelemetryStreamHandler
          */
         private volatile Optional<AccessClaim> claim = Optional.empty();
         /**
-         * The namespace that the client declared in its settings. The next field, {@code apart}, holds that namespace
-         * if the cluster kept it apart from others at the time, and is otherwise empty.
+         * The namespace that the client declared in its settings. If that namespace had its own topics and consumer
+         * groups at the time, it is also stored in {@code apart} below.
          */
         private volatile String namespace = "";
 
@@ -382,8 +380,8 @@ public final class TelemetryStreamHandler
          */
         private boolean resent;
         /**
-         * The memory reserved for this stream. Empty for an unauthenticated stream, which is bounded by a time limit
-         * instead. Also empty for a remoting client, whose memory is reserved when its heartbeats are handled.
+         * The memory reserved for this stream. It is empty in two cases. An unauthenticated stream has a time limit
+         * instead. A remoting client's memory is reserved by the heartbeat handler.
          */
         private volatile Optional<TelemetryMemoryReservation> memory = Optional.empty();
 
@@ -455,8 +453,8 @@ public final class TelemetryStreamHandler
         private void gone() {
             open.remove(this);
             memory.ifPresent(TelemetryMemoryReservation::release);
-            // Drop the client's group and topic names to free their memory, because a timer can keep this stream
-            // reachable for another 30 s.
+            // Drop the names of the client's consumer group and topics to free their memory. A timer can keep this
+            // stream reachable for another 30 s.
             claim = Optional.empty();
             registerAs("");
         }
@@ -559,8 +557,8 @@ public final class TelemetryStreamHandler
             String client = key(headers);
             rejected.forget(client);
             boolean late = departed.remove(client);
-            // Check whether the cluster's namespaces changed while these settings were being processed. endRenamed()
-            // would have missed this stream, because its topics were not recorded yet.
+            // The cluster's namespaces may have changed while these settings were being processed. endRenamed(), which
+            // closes the affected streams, could not see this stream's topics yet. So check here.
             boolean renamed = isRenamed();
             if (!late && !renamed) {
                 sightings.seen(
@@ -600,9 +598,8 @@ public final class TelemetryStreamHandler
                 // Without this response, a Python client would wait for its settings forever.
                 write(answered);
             } else {
-                // An application makes no calls on a push consumer, so it can see the error only during startup.
-                // Remember the error and close the stream. The client then retries its startup, and gets the error from
-                // its route lookup.
+                // A push consumer can report an error to its application only during startup. So remember the error and
+                // close the stream. The client then retries its startup, and gets the error from its route lookup.
                 rejected.add(key(headers), why, () -> {
                     write(TelemetryCommand.newBuilder().setStatus(why).build());
                     // Repeat the error as the gRPC status, because RocketMQ clients log only that, and not the status
@@ -626,7 +623,7 @@ public final class TelemetryStreamHandler
         }
 
         /**
-         * Returns whether the client still has the permissions for the group and topics that it declared. If not,
+         * Returns whether the client still has permission for the consumer group and topics that it declared. If not,
          * closes the stream, and the client's next stream is authorized from scratch.
          */
         private boolean checkAuthorized() {

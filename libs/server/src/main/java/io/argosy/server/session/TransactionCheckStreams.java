@@ -20,8 +20,8 @@ public interface TransactionCheckStreams {
     List<String> producersOf(String topic);
 
     /**
-     * Returns, for each topic, the users of its connected producers. A producer is normally asked only about its own
-     * user's transactions; a topic is absent if its producers may be asked about any user's.
+     * Returns, for each topic, the users whose producers are connected. A producer is normally asked only about the
+     * transactions of its own user. Topics without that restriction are left out of the map.
      */
     default Map<String, Set<String>> usersByTopic() {
         return Map.of();

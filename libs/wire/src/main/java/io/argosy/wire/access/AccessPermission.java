@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A permission to perform an action on the cluster, on one topic or consumer group, or on all topics or consumer groups
- * whose names start with a given prefix.
+ * A permission to perform an action on a resource. The resource is the cluster, a topic or a consumer group. A name
+ * prefix covers many topics or consumer groups at once.
  *
  * @param name the resource name or name prefix; empty for the cluster
  * @param prefix whether {@code name} is a prefix
@@ -68,7 +68,8 @@ public record AccessPermission(Action action, Resource resource, String name, bo
      */
     public static AccessPermission to(Action action, Resource resource, String name) {
         if (resource == Resource.TOPIC && ResourceNames.isRetryTopic(name)) {
-            // Consumers publish to their group's retry topic, so permission to subscribe as the group also allows that.
+            // Consumers publish failed messages to their consumer group's retry topic. So the permission to consume as
+            // that group also allows publishing there.
             return new AccessPermission(
                     action == Action.PUBLISH ? Action.SUBSCRIBE : action,
                     Resource.GROUP,

@@ -20,8 +20,8 @@ public record AuthenticationResult(String user, String problem) {
     private static final int NAME_CHARS_MAX = 127;
 
     /**
-     * Converts this failed authentication into the result for a client on another machine, on a port that requires such
-     * clients to authenticate. That client has no permissions, even while access control is off.
+     * Turns this failed authentication into a denial of all access. It is used when clients from other machines must
+     * authenticate, which can be required even while access control is off.
      */
     public AuthenticationResult denyRemote() {
         return invalid(KEPT_OUT + problem + "; an operator makes one with 'argosy user create'");
@@ -54,8 +54,8 @@ public record AuthenticationResult(String user, String problem) {
     }
 
     /**
-     * Returns whether the client sent an unknown access key or a wrong signature. This is recognized by the problem
-     * text, because only that text is forwarded to other servers and to tools.
+     * Returns whether the client sent an unknown access key or a wrong signature. The method inspects the error text,
+     * because that text is all that other servers and tools receive of this result.
      */
     public boolean isUnknownKey() {
         return problem.startsWith(UNKNOWN_BEGIN) && problem.endsWith(UNKNOWN_END);

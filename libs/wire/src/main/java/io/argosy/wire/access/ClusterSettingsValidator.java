@@ -70,17 +70,17 @@ public final class ClusterSettingsValidator {
     }
 
     /**
-     * Returns whether the new settings add or change a user's quota on topics or consumer groups, or disable a user's
-     * admin requests over the remoting protocol. Such a change needs feature level 13, because older replicas would
-     * store these settings but ignore them.
+     * Returns whether the new settings add or change a per-user limit that older replicas would ignore. These limits
+     * are the topic quota, the consumer group quota, and the ban on admin requests over the remoting protocol. Such a
+     * change is allowed only from feature level 13.
      */
     public static boolean addsTenantLimits(ClusterSettings before, ClusterSettings next) {
         return !tenantLimits(before).containsAll(tenantLimits(next));
     }
 
     /**
-     * Lists the topic quotas, consumer group quotas and bans on administrative remoting requests of all users, as one
-     * string each, so that two versions of the settings can be compared.
+     * Lists each user's topic quota, consumer group quota and ban on remoting admin requests as strings. The result is
+     * used to compare two versions of the settings.
      */
     private static Set<String> tenantLimits(ClusterSettings settings) {
         Set<String> limits = new HashSet<>();

@@ -8,10 +8,11 @@ import java.time.ZoneOffset;
 import java.util.Optional;
 
 /**
- * Validates the date that a client signs with each call, so that an intercepted signature expires. The RocketMQ gRPC
- * clients for C++ and Node.js write UTC as {@code 20260131T120000Z}. The Java, Go, C# and Python clients write their
- * local time in the same format, and the Rust client writes {@code 2026-01-31T13:00:00+01:00}. Most dates are therefore
- * accurate only to within the range of time zones.
+ * Validates the date that a client signs with each call, so that an intercepted signature expires.
+ *
+ * <p>Most RocketMQ clients sign their local time without a time zone, so the check must allow for every possible zone.
+ * The Java, Go, C# and Python clients write local time as {@code 20260131T120000Z}, despite the Z. The C++ and Node.js
+ * clients write UTC in that format. The Rust client writes {@code 2026-01-31T13:00:00+01:00}.
  */
 final class SignatureDateValidator {
 

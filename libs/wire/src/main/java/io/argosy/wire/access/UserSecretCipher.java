@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Encrypts and decrypts the users' secrets, which brokers need in plaintext to verify signatures. They are encrypted
- * with a random data key. That key is stored in the cluster settings, itself encrypted (wrapped) with the cluster
- * secret. Rotating the cluster secret therefore does not change the users' secrets.
+ * Encrypts and decrypts the users' secrets, which brokers need in plaintext to verify signatures. It uses envelope
+ * encryption: a random data key encrypts the users' secrets, and the cluster secret encrypts (wraps) that key. Rotating
+ * the cluster secret therefore requires only wrapping the key again.
  */
 public final class UserSecretCipher {
 

@@ -101,9 +101,9 @@ public final class ClusterSecret {
     }
 
     /**
-     * Reads the cluster secrets from a file. If the file has a byte order mark or is in UTF-16, the secret is the
-     * decoded text. The undecoded bytes are then accepted too, as the oldest secret, because older versions use those
-     * bytes and may have encrypted the users' secrets with them.
+     * Reads the cluster secrets from a file, and decodes it first if it is in UTF-16 or has a byte order mark. Older
+     * Argosy versions used the undecoded bytes of such a file as the secret. For compatibility, those bytes are
+     * accepted too, as the oldest secret.
      */
     private static List<SecretKeySpec> read(Path file) throws IOException {
         String saved = Files.readString(file, StandardCharsets.ISO_8859_1);
@@ -196,15 +196,18 @@ public final class ClusterSecret {
         return new ClusterSecret(Optional.empty(), List.of(now.get(now.size() - 1)));
     }
 
-    /** Returns the number of accepted secrets: two during a rotation, plus one if the file has a byte order mark. */
+    /**
+     * Returns the number of accepted cluster secrets: normally one, and two during a rotation. A file with a byte order
+     * mark adds one more, because its secret is accepted with and without that mark.
+     */
     public int count() {
         return keys.size();
     }
 
     /**
-     * Computes the values with which one side of a connection proves that it knows the cluster secret: for each secret,
-     * the HMAC-SHA256 of the role (client or server), both nonces and the caller's name. The role is included so that
-     * an attacker cannot send the server's own proof back as a client proof.
+     * Computes the proofs that this side of a connection knows the cluster secret, one for each accepted secret. A
+     * proof is the HMAC-SHA256 of the role (client or server), both nonces and the caller's name. The role keeps an
+     * attacker from sending the server's own proof back as a client proof.
      */
     List<ByteString> proofs(ProofRole role, ByteString clientNonce, ByteString serverNonce, String principal) {
         return macs(

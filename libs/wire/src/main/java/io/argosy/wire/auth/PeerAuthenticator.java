@@ -35,13 +35,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of the challenge-response handshake with which callers prove that they know the cluster secret. A
- * listener that this class guards serves the {@code PeerAuth} service to every caller, and other services only on
- * authenticated connections. A connection is closed if a rotation removes the secret that it used.
+ * The server side of the challenge-response handshake in which a caller proves that it knows the cluster secret. Until
+ * the handshake succeeds, a connection may call only the {@code PeerAuth} service. A connection is closed if a rotation
+ * removes the secret that it used.
  *
- * <p>Most callers have already presented a TLS certificate derived from the secret, so the handshake only adds their
- * name. The handshake matters for callers with a CA-issued certificate, because the CA may also sign for other parties.
- * Servers of the previous release also require it.
+ * <p>Most callers have already proved the secret with their TLS certificate, and the handshake only adds their name. A
+ * CA-issued certificate is no such proof, because the CA may also sign for other parties. Servers of the previous
+ * release also require the handshake.
  */
 public final class PeerAuthenticator {
 
@@ -140,8 +140,7 @@ public final class PeerAuthenticator {
             }
             sessions.remove(session);
             if (session.gaveUp()) {
-                // The caller left in the middle of the handshake, which is what a caller does when it finds that this
-                // server has a different cluster secret.
+                // A caller abandons the handshake when it finds that this server has a different cluster secret.
                 rejections.rejected(
                         attributes.get(TRANSPORT_ATTR_REMOTE_ADDR),
                         "it disconnected while authenticating: it may have a different cluster secret");

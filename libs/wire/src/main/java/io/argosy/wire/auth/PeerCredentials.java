@@ -50,7 +50,8 @@ public final class PeerCredentials {
      * Creates credentials with the CA-issued certificate in the given files, or with a self-signed certificate if no
      * files are given.
      *
-     * @param use whether peers with self-signed certificates derived from the cluster secret are accepted as well
+     * @param use whether other servers must have a CA-issued certificate too (REQUIRED), or may instead present a
+     *     self-signed one that proves the cluster secret (PREFERRED)
      * @throws GeneralSecurityException if a file is invalid
      */
     public static PeerCredentials of(ClusterSecret secret, Optional<PeerFiles> files, TlsUse use, SecureRandom random)

@@ -148,11 +148,11 @@ public final class PeerProver {
         }
         List<ByteString> proofs = new ArrayList<>(now.proofs(ProofRole.CLIENT, clientNonce, serverNonce, principal));
         AuthFinishRequest finish = AuthFinishRequest.newBuilder()
-                // Put the HMAC made with the secret that both sides have into this field, because older servers read no
-                // other field.
+                // Older servers read only this field. So it gets the proof (HMAC) of the cluster secret that both sides
+                // have in common.
                 .setClientProof(proofs.remove(common))
-                // Servers accept at most two HMACs. Of our other secrets, add only the HMAC made with the newest,
-                // because that secret stays valid after a rotation.
+                // A server accepts at most two proofs, and one is already set. Use the second for our newest remaining
+                // secret, which will still be valid after a rotation.
                 .addAllMoreClientProofs(proofs.subList(Math.max(0, proofs.size() - 1), proofs.size()))
                 .build();
         UnaryResponseFuture<AuthFinishResponse> finished = new UnaryResponseFuture<>();

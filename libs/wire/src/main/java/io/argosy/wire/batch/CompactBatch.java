@@ -20,12 +20,12 @@ public final class CompactBatch {
     public static final byte VERSION = 1;
 
     /**
-     * The format version of batches that have delivery times or message groups (FIFO ordering keys). Broker groups
-     * accept this version from feature level 9.
+     * The format version of batches that contain delayed, transactional or FIFO messages. Brokers accept this version
+     * once their feature level is at least 9.
      */
     public static final byte VERSION_2 = 2;
 
-    /** The delivery times of the delayed messages in one batch must differ by less than this many milliseconds. */
+    /** The delivery times of all delayed messages in one batch must lie less than this many milliseconds apart. */
     public static final int DUE_WITHIN_MILLIS = 1000;
 
     /**
@@ -135,8 +135,8 @@ public final class CompactBatch {
     }
 
     /**
-     * Returns whether the header of a batch that has not been validated yet shows format version 1. That version has no
-     * delayed or transactional messages and no message groups.
+     * Returns whether an unvalidated batch declares format version 1. That version supports only plain messages: no
+     * delayed, transactional or FIFO messages.
      */
     public static boolean claimsVersion1(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes >= HEADER_BYTES && bytes[at + 1] == VERSION;

@@ -5,19 +5,19 @@ import io.argosy.proto.v2.SendMessageResponse;
 import java.util.List;
 
 /**
- * Chooses the queue for a message group, which is the ordering key of FIFO messages. The queue is the key's unsigned
- * {@link BytesHash#ofTag hash}, modulo the number of queues over which the topic spreads message groups in one broker
- * group. That number can be lower than the topic's queue count.
+ * Chooses the queue for a FIFO message from its ordering key, which RocketMQ calls a message group. The queue is the
+ * key's unsigned {@link BytesHash#ofTag hash}, modulo the number of queues that one broker group uses for the topic's
+ * FIFO messages. That number can be lower than the topic's queue count.
  *
- * <p>A producer learns the number from an extension field in each SendMessage response for a FIFO topic. Only a leader
- * that accepts FIFO messages in the Argosy client's batch format sets that field. A producer sends messages
- * individually until it has seen the field, so it never sends a batch that the server cannot read.
+ * <p>The leader reports the number in each SendMessage response for a FIFO topic. Older leaders do not report it, and
+ * cannot read batches of FIFO messages either. A producer therefore sends FIFO messages individually until it has
+ * learned the number.
  */
 public final class MessageGroupPartitioner {
 
     /**
-     * The protobuf field number of Argosy's varint extension to {@code SendMessageResponse}, which holds the number of
-     * queues over which a FIFO topic spreads its message groups.
+     * The protobuf number of a varint field that Argosy adds to {@code SendMessageResponse}. The field tells the
+     * producer over how many queues a FIFO topic spreads its ordering keys (message groups).
      */
     public static final int FIELD = 1001;
 
@@ -33,8 +33,8 @@ public final class MessageGroupPartitioner {
     }
 
     /**
-     * Reads from a send response the number of queues over which the FIFO topic spreads its message groups. Returns 0
-     * if the response does not report it.
+     * Returns the number of queues over which a FIFO topic spreads its ordering keys (message groups), as reported in a
+     * send response. Returns 0 if the response does not report it.
      */
     public static int queueCountIn(SendMessageResponse answer) {
         UnknownFieldSet.Field field = answer.getUnknownFields().getField(FIELD);

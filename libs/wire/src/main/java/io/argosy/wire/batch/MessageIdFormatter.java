@@ -4,9 +4,11 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 
 /**
- * Encodes message IDs in RocketMQ's format, which is 17 bytes as 34 uppercase hex digits: the format version (1 byte),
- * the origin (8), the seconds since 2021 (4) and a counter (4). As the origin, RocketMQ's clients use their MAC address
- * (6) and process ID (2), which are the same in many containers. Argosy uses the random producer ID instead.
+ * Encodes message IDs in RocketMQ's format. An ID is 17 bytes, written as 34 uppercase hex digits: the format version
+ * (1 byte), the origin (8), the seconds since 2021 (4) and a counter (4).
+ *
+ * <p>Argosy uses the random producer ID as the origin. RocketMQ's clients use their MAC address (6) and process ID (2),
+ * but many containers have the same values for those.
  */
 public final class MessageIdFormatter {
 

@@ -33,8 +33,8 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
     private static final Context.Key<String> CALLER = Context.key("argosy-caller-of-threads");
 
     /**
-     * The number of one caller's tasks in the thread pool, and its further tasks that wait because it has reached its
-     * limit of threads. Guarded by {@code shares}.
+     * The state of one caller: how many of its tasks are in the thread pool, and which ones wait because the caller has
+     * reached its thread limit. Guarded by {@code shares}.
      */
     private static final class CallerQueue {
         private final Deque<Runnable> waiting = new ArrayDeque<>();
@@ -62,8 +62,8 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
     }
 
     /**
-     * Returns a gRPC context in which calls count against the given caller's limit of half of the pool's threads. Calls
-     * beyond that limit queue behind those of other callers, so that one caller's slow calls cannot starve the others.
+     * Returns a gRPC context that attributes its calls to the given caller. One caller may use at most half of the
+     * pool's threads, so that its slow calls cannot starve other callers. Its further calls wait.
      */
     public static Context inShareOf(String caller, Context context) {
         return context.withValue(CALLER, caller);

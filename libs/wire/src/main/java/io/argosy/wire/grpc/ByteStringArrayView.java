@@ -35,8 +35,8 @@ public final class ByteStringArrayView extends ByteOutput {
         lastPart = ByteBuffer.wrap(array, offset, length).slice();
     }
 
-    // This method and the three below ignore their bytes, because only a byte array passed to the other writeLazy
-    // overload may be retained. The method of() then falls back to a read-only buffer.
+    // This method and the three below ignore their argument, because they are not given an array that may be kept. If
+    // protobuf calls one of them, of() returns a read-only buffer instead of the backing array.
 
     @Override
     public void writeLazy(ByteBuffer part) {}

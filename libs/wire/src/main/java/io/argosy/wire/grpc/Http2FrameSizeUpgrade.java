@@ -18,8 +18,8 @@ public final class Http2FrameSizeUpgrade {
     public static final int FRAME_BYTES = 256 << 10;
 
     /**
-     * The maximum memory that a partly received HTTP/2 frame can keep allocated. That is three times the frame size,
-     * because the first and the last socket read buffer may each hold only a small part of the frame.
+     * The most memory that one partly received HTTP/2 frame can keep allocated. The frame pins every socket read buffer
+     * that it touches. The first and the last of these can each be as large as a frame, hence the factor of three.
      */
     public static final int RETAINED_BYTES_MAX = 3 * FRAME_BYTES;
 

@@ -18,7 +18,7 @@ public final class DeadLetterProperties {
 
     /**
      * The property that holds the consumer's error text with numbers, IDs and addresses masked, so that similar errors
-     * are equal. Operators use it to group dead-letter messages and to select which ones to redrive (republish).
+     * become equal. Operators use it to sort dead-letter messages by cause and to select which ones to republish.
      */
     public static final String FAILURE_KIND = "DLQ_FAILURE_KIND";
 
@@ -28,9 +28,9 @@ public final class DeadLetterProperties {
     public static final String ORIGIN_OFFSET = "DLQ_ORIGIN_OFFSET";
 
     /**
-     * The property that names the consumer group's retry topic, if the message came through that topic. A redrive then
-     * republishes the message there instead of to its origin topic. The reason is that consumers can write to their
-     * retry topic, and so may have forged the message.
+     * The property that names the retry topic through which a dead-letter message came, if any. When an operator
+     * republishes such a message, it goes back to that retry topic and not to its original topic. Consumers can write
+     * to their retry topic, so the message could be forged.
      */
     public static final String RETRY_TOPIC = "DLQ_RETRY_TOPIC";
 

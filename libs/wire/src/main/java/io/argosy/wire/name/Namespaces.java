@@ -6,9 +6,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The set of client namespaces that the cluster isolates, which means that each has its own topics and consumer groups.
- * Topic {@code t} in the isolated namespace {@code N} has the full name {@code N%t}, as in RocketMQ's remoting clients,
- * and the same applies to consumer groups. Clients in any other namespace share one set of names. Immutable.
+ * The set of isolated client namespaces. An isolated namespace has its own topics and consumer groups, whose full names
+ * start with the namespace: topic {@code t} in namespace {@code N} is {@code N%t}. RocketMQ's remoting clients use the
+ * same form. Clients in all other namespaces share one set of names. Immutable.
  */
 public final class Namespaces {
 
@@ -49,16 +49,16 @@ public final class Namespaces {
     }
 
     /**
-     * Returns the given namespace if the cluster keeps its topics and consumer groups apart from all others. Otherwise
-     * returns an empty string.
+     * Returns the given namespace if it is isolated, which means that it has its own topics and consumer groups.
+     * Otherwise returns an empty string.
      */
     public String isolated(String namespace) {
         return isolated.contains(namespace) ? namespace : "";
     }
 
     /**
-     * Returns the name under which the cluster stores a topic or consumer group that a client in the given namespace
-     * refers to. It has a namespace prefix only if the cluster isolates that namespace.
+     * Returns the name under which the cluster stores a client's topic or consumer group. The client's namespace is
+     * added as a prefix only if that namespace is configured as isolated.
      */
     public String full(String namespace, String name) {
         return join(isolated(namespace), name);

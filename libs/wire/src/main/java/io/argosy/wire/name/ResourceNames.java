@@ -63,8 +63,8 @@ public final class ResourceNames {
     }
 
     /**
-     * Returns whether a topic with this name can be created automatically when its first message arrives, so that
-     * consumers may wait for it to exist. This includes dead-letter topics. The name must be valid.
+     * Returns whether a topic with this name may be created automatically when its first message arrives. Consumers may
+     * then wait for the topic to appear. Dead-letter topics qualify too. The name must be valid.
      */
     public static boolean creatable(String topic) {
         return creatableBySend(topic) || isDlqTopic(topic);
@@ -91,8 +91,8 @@ public final class ResourceNames {
     }
 
     /**
-     * Returns whether the consumer group name is one that admin tools use to browse a topic. Such tools also see
-     * dead-letter messages that were redriven (republished) for one specific consumer group.
+     * Returns whether admin tools use this consumer group name to browse topics. A republished dead-letter message is
+     * normally visible to only one consumer group, but these tools see it too.
      */
     public static boolean isToolGroup(String group) {
         return TOOL_GROUPS.contains(group);

@@ -18,9 +18,9 @@ public final class ConsumerFailureText {
     public static final int CHARS_MAX = 300;
 
     /**
-     * The maximum length of a failure text after {@link #kind} has masked its numbers to group similar failures. Texts
-     * that differ only in the length of their numbers are cut at different words by {@link #CHARS_MAX}. Cutting them
-     * again at this much lower length makes them equal.
+     * The maximum length of an error text in which {@link #kind} has masked the numbers. Similar errors should end up
+     * with equal texts. But the earlier cut at {@link #CHARS_MAX} falls on different words if their numbers differ in
+     * length. This second, much shorter cut removes that difference.
      */
     private static final int KIND_CHARS_MAX = 200;
 
@@ -48,13 +48,16 @@ public final class ConsumerFailureText {
     private static final String PATH = "[^\\s)\\]>'\",;]++";
 
     /**
-     * Matches the numbers to mask in a failure text, with their sign and separators, as in dates and amounts. Group 1
-     * matches an exception name instead, which is kept even if it contains digits.
+     * Matches the numbers to mask in an error text, including their sign and separators, as in dates and amounts.
+     * Capture group 1 matches exception names, which stay unmasked even if they contain digits.
      */
     private static final Pattern VARYING = Pattern.compile(
             "(?<!\\p{Alnum})(?:([A-Za-z][\\w.$]*(?:Exception|Error)\\b)|-?" + NUMBER + "(?:[-.,:/_]" + NUMBER + ")*)");
 
-    /** Matches an email address, the path of a URL after its host (group 1), or an absolute file path. */
+    /**
+     * Matches the addresses to mask in an error text: an email address, the path of a URL, or an absolute file path.
+     * Capture group 1 holds the URL up to the end of its host.
+     */
     private static final Pattern ADDRESS = Pattern.compile("[\\p{IsLatin}\\d._%+-]++@[\\w-]++(?:\\.[\\w-]++)++"
             + "|(://[^\\s/]*+/)" + PATH + "|(?<![^\\s(\\['\"=])(?:/|[A-Za-z]:\\\\)" + PATH);
 

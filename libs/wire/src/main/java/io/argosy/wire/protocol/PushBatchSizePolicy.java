@@ -3,27 +3,27 @@ package io.argosy.wire.protocol;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 
 /**
- * Decides when the push consumer of RocketMQ's Java gRPC client gets larger receive responses. Larger responses raise
- * its throughput, because it has only one receive in flight, and each receive costs the brokers several replicated
- * writes regardless of its size.
+ * Decides when the push consumer of RocketMQ's Java gRPC client gets more messages per receive response. That consumer
+ * has only one receive in flight, and each receive costs several replicated writes. Larger responses therefore raise
+ * its throughput.
  *
- * <p>A large response must never fill the client's message cache, because the client then pauses for a second. The
- * client requests the batch size that the server announced, or the free space in its cache if that is less. The server
- * therefore announces one message more than a large response contains. A request for that full size proves that a large
- * response will not fill the cache.
+ * <p>A response must not fill the client's message cache, because the client then pauses for a second. The server
+ * infers the free space from the request: the client asks for the batch size that the server announced, or for less if
+ * its cache has less room. So the server announces one message more than it will send. A request for that full size
+ * proves that the response will not fill the cache.
  */
 public final class PushBatchSizePolicy {
 
     /**
-     * The number of messages in the enlarged receive response that the push consumer of RocketMQ's Java gRPC client
-     * gets while its message cache has room.
+     * The number of messages in a large receive response. The push consumer of RocketMQ's Java gRPC client gets such
+     * responses while its message cache has room.
      */
     public static final int MESSAGES_MAX = 128;
 
     /**
-     * The batch size that the server tells the push consumer of RocketMQ's Java gRPC client to request. The client
-     * requests less if its message cache has less room. This size is one more than the largest response, so a request
-     * for it proves that the response will not fill the cache, which would make the client pause.
+     * The batch size that RocketMQ's Java push consumer is told to request. It is one more than the server ever sends.
+     * The client requests less when its cache is short of room. So a request for the full size proves that the response
+     * will not fill the cache, which would pause the client.
      */
     public static final int ANNOUNCED_BATCH_SIZE = MESSAGES_MAX + 1;
 

@@ -43,8 +43,7 @@ public final class RequestNamespaceResolver {
     /**
      * A request whose topic and consumer group names have been prefixed with the client's namespace.
      *
-     * @param isolated the client's namespace if it is configured as isolated (it has its own topics and groups), and
-     *     otherwise empty
+     * @param isolated the client's namespace if it has its own topics and consumer groups, and otherwise empty
      * @param mixed whether the request refers to more than one namespace, which is invalid
      */
     public record Qualified<M>(M request, String isolated, boolean mixed) {
@@ -251,7 +250,7 @@ public final class RequestNamespaceResolver {
             String own = resource.getResourceNamespace().isEmpty() ? header : resource.getResourceNamespace();
             if (!own.isEmpty()) {
                 // Ignore an empty namespace, because some clients set the namespace on only some of the topics and
-                // groups in a request.
+                // consumer groups in a request.
                 ofSeveral |= !namespace.isEmpty() && !namespaces.isolated(own).equals(namespaces.isolated(namespace));
                 namespace = own;
             }

@@ -14,8 +14,8 @@ public enum GrpcClientType {
     JAVA(MultiAddressSupport.NAMES_TOO, false, false),
 
     /**
-     * The Argosy Java client. It handles addresses like {@link #JAVA}, but keeps working while a broker group is down,
-     * and tells the application when it has skipped the messages of such a group.
+     * The Argosy Java client. It handles addresses like {@link #JAVA}. It keeps working while one broker group is down,
+     * and tells the application that it has skipped that broker group's messages.
      */
     ARGOSY(MultiAddressSupport.NAMES_TOO, false, false),
 
@@ -31,15 +31,14 @@ public enum GrpcClientType {
     PYTHON(MultiAddressSupport.LITERALS, false, true),
 
     /**
-     * The Python and Node.js clients over TLS, which expect the same host name in the certificates of all addresses of
-     * a broker.
+     * RocketMQ's Python and Node.js clients when they use TLS. They verify all addresses of a broker against one host
+     * name, so they cannot be given several addresses.
      */
     CHECKS_NAMES(MultiAddressSupport.NEVER, false, true),
 
     /**
-     * RocketMQ's Node.js client. It needs a prefix such as {@code ipv4:} before the first of a broker's addresses,
-     * because it otherwise treats the whole list as one host name. It also keeps a separate session for each ordering
-     * of the list that it has seen.
+     * RocketMQ's Node.js client. It treats a list of addresses as one host name, unless the list starts with a prefix
+     * such as {@code ipv4:}. It also opens a separate session whenever it sees the same addresses in a new order.
      */
     NODE(MultiAddressSupport.LITERALS, false, true),
 
@@ -95,8 +94,8 @@ public enum GrpcClientType {
     }
 
     /**
-     * Returns whether the client needs every broker group in a route to respond. If one group is unresponsive, such a
-     * client fails entirely (rocketmq-clients#818) or retries that group endlessly.
+     * Returns whether the client stops working if one broker group in a topic's route is unresponsive. Such a client
+     * either fails entirely (rocketmq-clients#818) or retries that broker group forever.
      */
     boolean needsAllGroups() {
         return this != ARGOSY;

@@ -7,16 +7,16 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * Finds out which broker group issued a handle: a receipt handle (for acknowledging a delivery), a recall handle (for
- * canceling a delayed message) or a transaction ID. Clients may send a handle to any server, but only the issuing group
- * validates it and interprets its other fields.
+ * Finds out which broker group issued a handle, so that a request with that handle can be forwarded there. A handle is
+ * an opaque token for acknowledging a delivery (receipt handle), canceling a delayed message (recall handle) or ending
+ * a transaction (transaction ID). Only the issuing broker group validates the handle.
  */
 public final class HandleBrokerGroupParser {
 
     /**
-     * The number of distinct values of the hash that identifies a broker group in a receipt handle. The hash takes 19
-     * bits of an 8-byte field that also holds a timestamp. The top bit of that field stays unused, because older
-     * brokers read it as the timestamp's sign.
+     * The number of distinct values of the 19-bit hash that identifies a broker group in a receipt handle. The hash
+     * shares an 8-byte field with a timestamp. It cannot have a 20th bit, because older brokers read the field's top
+     * bit as the timestamp's sign.
      */
     private static final int MARKS = (1 << 19) - 1;
 

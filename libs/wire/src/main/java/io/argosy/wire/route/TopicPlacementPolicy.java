@@ -9,9 +9,9 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Chooses the broker groups of a new topic and the number of queues in each, by hashing the topic name with each group
- * name. Tools, name servers and brokers must reach the same result independently, so the hash function must never
- * change.
+ * Chooses which broker groups host a new topic, and how many queues each of them gets. The choice is based on a hash of
+ * the topic name and the broker group name. Tools, name servers and brokers must reach the same result independently,
+ * so the hash function must never change.
  */
 public final class TopicPlacementPolicy {
     private TopicPlacementPolicy() {}

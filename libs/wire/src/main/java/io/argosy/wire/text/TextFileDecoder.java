@@ -63,9 +63,9 @@ public final class TextFileDecoder {
     }
 
     /**
-     * Returns whether text that was decoded as UTF-16 is mostly ASCII, as secrets and keys are. This test is how UTF-16
-     * files are recognized, because almost any bytes decode as UTF-16 without error, and random bytes can start like a
-     * byte order mark.
+     * Returns whether the decoded text is mostly ASCII, as secrets and keys are. This confirms that a file really is
+     * UTF-16. A byte order mark is not enough, because random bytes can start like one, and almost any bytes decode as
+     * UTF-16.
      */
     private static boolean isMostlyAscii(String text) {
         return 2 * text.chars().filter(c -> c > 0 && c < 0x80).count() > text.length();

@@ -81,9 +81,9 @@ abstract class BaseTrustManager extends X509ExtendedTrustManager {
     }
 
     /**
-     * Returns an empty list of accepted issuers, so that TLS clients always send their certificate. A client withholds
-     * its certificate if the list is nonempty and lacks that certificate's issuer, which would happen to cluster
-     * members with self-signed certificates.
+     * Returns an empty list of accepted issuers, so that TLS clients always send their certificate. Given a nonempty
+     * list, a client sends only a certificate from a listed issuer. Servers with self-signed certificates would then
+     * send none.
      */
     @Override
     public X509Certificate[] getAcceptedIssuers() {

@@ -19,9 +19,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key manager that presents one of two certificates: the self-signed cluster certificate, which proves knowledge of
- * the cluster secret, or a CA-issued certificate. A TLS server presents the kind that the client requests through SNI.
- * A TLS client presents the kind that the server can verify.
+ * A key manager that holds two certificates. One is issued by a CA. The other is self-signed, and proves that this
+ * process knows the cluster secret. As a TLS server, it presents the one that the client requests through SNI. As a TLS
+ * client, it presents the one that the server can verify.
  */
 final class DualCertificateKeyManager extends X509ExtendedKeyManager {
 
@@ -57,8 +57,8 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
                                 .map(SNIServerName::getEncoded)
                                 .anyMatch(asked -> new String(asked, StandardCharsets.US_ASCII).equals(name));
             } catch (IllegalArgumentException notAHostName) {
-                // The SNI name may be invalid: the RocketMQ Go client sends a broker group's whole address list as the
-                // name.
+                // The SNI name may be invalid, because RocketMQ's Go client sends a whole list of broker addresses as
+                // the name.
                 return false;
             }
         }

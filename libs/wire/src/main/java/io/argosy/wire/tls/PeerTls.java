@@ -37,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Mutual TLS between the servers of a cluster. By default, it needs no CA and no setup: both sides present a
- * certificate derived from the cluster secret ({@link SecretBoundCertificates}) and verify the other side's certificate. CA-issued
- * certificates with host names can be used instead or in addition.
+ * Mutual TLS between the servers of a cluster. By default, it needs no CA and no setup. Each side presents a
+ * self-signed certificate that contains an HMAC made with the shared cluster secret, and the other side verifies that
+ * HMAC ({@link SecretBoundCertificates}). CA-issued certificates can be used instead or in addition.
  */
 public final class PeerTls {
 
@@ -52,8 +52,8 @@ public final class PeerTls {
     private final TlsUse use;
 
     /**
-     * The servers that have presented a cluster certificate (one derived from the cluster secret) on their client port.
-     * From then on, no other certificate is accepted from those servers.
+     * The servers whose client port has presented a certificate that proves the cluster secret. To prevent a downgrade,
+     * no other kind of certificate is accepted from them afterward.
      */
     private final Set<String> proven = ConcurrentHashMap.newKeySet();
 
@@ -109,8 +109,8 @@ public final class PeerTls {
     /**
      * Creates the TLS setup between servers with CA-issued certificates.
      *
-     * @param use whether to also accept self-signed certificates derived from the cluster secret, which peers present
-     *     until they are configured with the CA
+     * @param use PREFERRED to also accept servers that have no CA-issued certificate yet. They present a self-signed
+     *     certificate that proves the cluster secret
      * @throws GeneralSecurityException if the certificate files are invalid
      */
     public static PeerTls of(List<byte[]> keys, PeerFiles files, TlsUse use, SecureRandom random)
@@ -246,8 +246,8 @@ public final class PeerTls {
     }
 
     /**
-     * Enables TLS on a channel that connects to another server's client port. The channel asks that server for the
-     * certificate derived from the cluster secret, instead of the one that it shows to clients.
+     * Enables TLS on a channel that connects to another server's client port. That port has two certificates: one for
+     * clients, and one that proves the cluster secret. The channel asks for the second.
      */
     public void onClientPort(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
@@ -291,10 +291,10 @@ public final class PeerTls {
     }
 
     /**
-     * Verifies the certificate on another server's client port, which should be a cluster certificate (one derived from
-     * the cluster secret). Servers of the previous release cannot present one on that port, so any certificate is
-     * accepted from a server until it has presented a cluster certificate once. This exception is needed only while the
-     * previous release is supported.
+     * Verifies the certificate on another server's client port. That certificate should prove that the server knows the
+     * cluster secret. Servers of the previous release cannot present such a certificate there. So any certificate is
+     * accepted, until the server has presented a proving one for the first time. Remove this exception when support for
+     * the previous release ends.
      */
     private final class ClientPortTrust extends BaseTrustManager {
 

@@ -23,9 +23,9 @@ final class PeerTrustManager extends BaseTrustManager {
     /**
      * Creates a trust manager for the given CAs.
      *
-     * @param mark the verifier of cluster certificates, which are derived from the cluster secret; empty if they are
-     *     not accepted
-     * @param marked a sample cluster certificate, which supplies the issuer name that all cluster certificates share
+     * @param mark verifies self-signed certificates that prove the cluster secret; empty if only CA-issued certificates
+     *     are accepted
+     * @param marked any one of those self-signed certificates, from which their common issuer name is taken
      */
     PeerTrustManager(List<X509Certificate> authorities, Optional<SecretBoundCertificates> mark, X509Certificate marked)
             throws GeneralSecurityException {

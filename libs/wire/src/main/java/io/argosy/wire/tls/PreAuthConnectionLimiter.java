@@ -86,9 +86,8 @@ final class PreAuthConnectionLimiter {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            // Compare the byte count with the limit for unauthenticated connections before adding this read's bytes.
-            // The read that completes the TLS handshake may also contain application data, which must not cause a
-            // rejection.
+            // Check the byte limit before counting the current read. This read may complete the TLS handshake and
+            // already contain application data, which must not count against the limit for unauthenticated connections.
             if (bytes > BYTES_MAX) {
                 ReferenceCountUtil.release(message);
                 end();

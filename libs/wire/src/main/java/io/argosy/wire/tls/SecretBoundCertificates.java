@@ -18,17 +18,18 @@ import java.util.stream.IntStream;
 import javax.net.ssl.SSLEngine;
 
 /**
- * Creates and verifies cluster certificates, which prove that a process knows the cluster secret. Such a certificate is
- * self-signed and has an extension with the HMAC of its public key, keyed with a key derived from the cluster secret.
- * During a secret rotation, a certificate has one such extension for each secret, and one match is enough. Names and
- * dates are not checked, so the certificates never expire.
+ * Creates and verifies self-signed certificates that prove that their owner knows the cluster secret. The proof is a
+ * certificate extension with an HMAC of the certificate's public key. The HMAC key is derived from the cluster secret.
+ *
+ * <p>During a secret rotation, a certificate has one proof for each secret, and one match is enough. Names and dates
+ * are not checked, so the certificates never expire.
  */
 final class SecretBoundCertificates {
 
     /**
-     * The OIDs of the certificate extensions that hold an HMAC of the certificate's public key. A certificate has one
-     * such extension for each key derived from the cluster secret file, which yields up to three keys if it has a byte
-     * order mark. The OIDs are UUID-based and so need no registration (ITU-T X.667).
+     * The OIDs of the certificate extensions that prove knowledge of a cluster secret. There is one OID for each secret
+     * that a server can accept at the same time, which is at most three. The OIDs are UUID-based and so need no
+     * registration (ITU-T X.667).
      */
     private static final List<String> EXTENSIONS = List.of(
             "2.25.70934215821370920908657397692670479290",
@@ -87,8 +88,8 @@ final class SecretBoundCertificates {
     }
 
     /**
-     * Returns whether a process of this cluster created the certificate, which is the case if the certificate contains
-     * an HMAC of its public key made with a key from the cluster secret.
+     * Returns whether a process of this cluster created the certificate. Such a certificate contains an HMAC of its own
+     * public key, which only a holder of the cluster secret can compute.
      */
     boolean isMarked(X509Certificate certificate) {
         List<byte[]> shown = marks(certificate);

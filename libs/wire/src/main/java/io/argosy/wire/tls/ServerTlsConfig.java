@@ -10,14 +10,17 @@ import java.util.Optional;
 /**
  * The TLS configuration of a server.
  *
+ * <p>Servers and admin tools always use TLS with each other. Without a CA, each generates a self-signed certificate at
+ * startup. The others trust it because it contains an HMAC made with the shared cluster secret.
+ *
  * @param files the certificate for the client port; if empty, a self-signed certificate is generated at startup
  * @param authority the PEM file of the CA whose client certificates authenticate users; if empty, no client certificate
  *     is requested
  * @param clients whether clients must use TLS
- * @param peers whether other servers and tools must have a CA-issued certificate, or may use a self-signed cluster
- *     certificate
- * @param peerFiles the certificates for connections with other servers and tools; if empty, a cluster certificate is
- *     generated at startup
+ * @param peers REQUIRED to accept only CA-issued certificates from other servers and tools; PREFERRED to accept their
+ *     self-signed certificates too
+ * @param peerFiles the CA-issued certificate and the CA for connections with other servers and tools; empty if no CA is
+ *     used
  */
 public record ServerTlsConfig(
         Optional<PemFiles> files,
