@@ -1,0 +1,176 @@
+package io.argosy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.embedded.PortBlockReservation;
+import io.argosy.raft.RaftConfig.ElectionTiming;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * A name server and three broker processes on loopback that run from the files of {@code argosy cluster init}. Flags
+ * override only what must differ because the processes share one machine.
+ */
+final class HostListCluster implements AutoCloseable {
+
+    static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    /** The key of the name server among the processes, whose other keys are the brokers' slots. */
+    static final int NAME_SERVER = 0;
+
+    private final Path home = Path.of(Objects.requireNonNull(System.getProperty("argosy.home")));
+    private final PortBlockReservation ports = PortBlockReservation.take(1);
+    private final Map<Integer, Process> processes = new HashMap<>();
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final Path folder;
+    private final ProcessCluster cli;
+
+    /** Writes the files, but starts no server. */
+    HostListCluster(Path folder) {
+        this.folder = folder;
+        this.cli = new ProcessCluster(home, folder, ports.ports().namesrv(), 3, Map.of());
+        String hosts = String.join(",", address(1), address(2), address(3));
+        argosy("cluster", "init", "--hosts", hosts, "--out", folder.toString(), "--config-dir", folder.toString());
+    }
+
+    /** Runs a CLI command with the cluster secret, and returns its output. */
+    String argosy(String... arguments) {
+        return cli.argosy(arguments);
+    }
+
+    String endpoints() {
+        return cli.endpoints();
+    }
+
+    /** Returns the client address of a slot. */
+    String address(int slot) {
+        return cli.replicaAddress(slot);
+    }
+
+    String peerAddress(int slot) {
+        return "127.0.0.1:" + (cli.replicaPort(slot) + 1);
+    }
+
+    Path brokerFile() {
+        return folder.resolve("broker-g1.yaml");
+    }
+
+    Path dataDirectory(int slot) {
+        return cli.replicaFolder(slot);
+    }
+
+    void start(int... slots) {
+        for (int slot : slots) {
+            List<String> command =
+                    new ArrayList<>(List.of(home.resolve("scripts/argosy").toString()));
+            command.addAll(slot == NAME_SERVER ? nameServerArguments() : brokerArguments(slot));
+            command.addAll(List.of("--client.host=127.0.0.1", "--ops.host=127.0.0.1"));
+            ProcessBuilder builder = new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(logFile(slot).toFile());
+            builder.environment().put("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+            assertThat(processes).doesNotContainKey(slot);
+            try {
+                processes.put(slot, builder.start());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    private List<String> nameServerArguments() {
+        int port = ports.ports().namesrv();
+        return List.of(
+                "namesrv",
+                "--config=" + folder.resolve("namesrv.yaml"),
+                "--client.port=" + port,
+                "--registration.host=127.0.0.1",
+                "--registration.port=" + (port + 1),
+                "--ops.port=" + (port + 2));
+    }
+
+    private List<String> brokerArguments(int slot) {
+        ElectionTiming timing = ElectionTiming.relaxed(3);
+        return List.of(
+                "broker",
+                "--config=" + brokerFile(),
+                "--self=" + slot,
+                "--dataFolder=" + dataDirectory(slot),
+                "--namesrv=127.0.0.1:" + (ports.ports().namesrv() + 1),
+                "--peer.host=127.0.0.1",
+                "--admin.host=127.0.0.1",
+                "--raft.segmentSize=4MiB",
+                "--raft.electionMin=" + timing.electionMin().toMillis() + "ms",
+                "--raft.electionMax=" + timing.electionMax().toMillis() + "ms");
+    }
+
+    /** Kills processes with SIGKILL, and waits until they have ended. */
+    void kill(int... slots) {
+        for (int slot : slots) {
+            Objects.requireNonNull(processes.remove(slot))
+                    .destroyForcibly()
+                    .onExit()
+                    .join();
+        }
+    }
+
+    /** Kills brokers and deletes their data directories. */
+    void wipe(int... slots) {
+        kill(slots);
+        for (int slot : slots) {
+            RunDirectoryCleaner.delete(dataDirectory(slot));
+        }
+    }
+
+    /** Returns the output of the slot's latest process. */
+    String log(int slot) throws IOException {
+        return Files.readString(logFile(slot));
+    }
+
+    private Path logFile(int slot) {
+        return folder.resolve("process-" + slot + ".log");
+    }
+
+    /** Returns the body of a broker's {@code /readyz}, or the error if the broker does not respond. */
+    String readiness(int slot) throws InterruptedException {
+        URI uri = URI.create("http://127.0.0.1:" + (cli.replicaPort(slot) + 3) + "/readyz");
+        try {
+            return http.send(HttpRequest.newBuilder(uri).timeout(PATIENCE).build(), BodyHandlers.ofString())
+                    .body();
+        } catch (IOException e) {
+            return e.toString();
+        }
+    }
+
+    /** Waits until each broker's {@code /readyz} contains the text. */
+    void awaitReadiness(String text, int... slots) {
+        for (int slot : slots) {
+            await().atMost(PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(readiness(slot)).as(log(slot)).contains(text));
+        }
+    }
+
+    void awaitReady(int... slots) {
+        awaitReadiness("ready\n", slots);
+    }
+
+    @Override
+    public void close() {
+        List.copyOf(processes.keySet()).forEach(this::kill);
+        ports.close();
+    }
+}

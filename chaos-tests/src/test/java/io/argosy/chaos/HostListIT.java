@@ -1,0 +1,228 @@
+package io.argosy.chaos;
+
+import static io.argosy.chaos.HostListCluster.NAME_SERVER;
+import static io.argosy.chaos.HostListCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Automatic bootstrap and replacement with real processes that share the files of {@code argosy cluster init}. */
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason = "SKIPPED: HostListClusterTest covers the main path; run it with scripts/verify.sh"
+                + " -Dargosy.long=true")
+class HostListIT {
+
+    private static final String TOPIC = "orders";
+
+    /** What a joining replica logs after each step of a replacement. */
+    private static final List<String> STEPS =
+            List.of("restarting as replica", "agreed to add", "agreed to remove", "agreed to make");
+
+    /** How long a test watches for a broker group that must not appear. Brokers look at least every two seconds. */
+    private static final Duration OBSERVATION = Duration.ofSeconds(5);
+
+    @TempDir
+    Path folder;
+
+    /** Each broker is up and waiting before the next process starts. 0 is the name server. */
+    @ParameterizedTest
+    @CsvSource({"0,1,2,3", "1,3,2,0", "2,0,1,3", "2,3,0,1", "3,1,0,2", "3,2,1,0"})
+    void identicalFilesFormOneGroupInAnyStartOrder(int first, int second, int third, int last) {
+        try (HostListCluster cluster = new HostListCluster(folder)) {
+            for (int slot : List.of(first, second, third)) {
+                cluster.start(slot);
+                if (slot != NAME_SERVER) {
+                    cluster.awaitReadiness("waiting for", slot);
+                }
+            }
+
+            cluster.start(last);
+
+            cluster.awaitReady(1, 2, 3);
+            awaitVoters(cluster, 1, 2, 3);
+        }
+    }
+
+    @Test
+    void everyDiskIsReplacedUnderLoadAlthoughTheJoiningReplicaIsKilledAtEachStep() throws Exception {
+        try (HostListCluster cluster = new HostListCluster(folder)) {
+            cluster.start(NAME_SERVER, 1, 2, 3);
+            cluster.awaitReady(1, 2, 3);
+            awaitVoters(cluster, 1, 2, 3);
+            List<String> acknowledged;
+            try (SteadyLoad load = new SteadyLoad(cluster.endpoints(), TOPIC)) {
+                for (int slot = 1; slot <= 3; slot++) {
+                    cluster.wipe(slot);
+                    for (String step : STEPS) {
+                        runUntil(cluster, slot, step);
+                        cluster.kill(slot);
+                        load.awaitProgress();
+                    }
+                    cluster.start(slot);
+                    cluster.awaitReady(slot);
+                }
+                awaitVoters(cluster, 11, 12, 13);
+
+                // The disk of a replacement is lost too, just after the old voter has been removed.
+                cluster.wipe(1);
+                runUntil(cluster, 1, "agreed to remove");
+                cluster.wipe(1);
+                load.awaitProgress();
+                cluster.start(1);
+                cluster.awaitReady(1);
+                acknowledged = load.finish();
+            }
+
+            awaitVoters(cluster, 12, 13, 31);
+            assertThat(stored(cluster)).containsExactlyInAnyOrderElementsOf(acknowledged);
+            System.out.println("acknowledged and read back: " + acknowledged.size());
+        }
+    }
+
+    @Test
+    void aReplacementOfATrimmedLogIsReadyOnlyOnceItHasAllRetainedMessages() throws Exception {
+        try (HostListCluster cluster = new HostListCluster(folder);
+                ArgosyClient client =
+                        ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
+            Files.writeString(
+                    cluster.brokerFile(),
+                    "raft.maxBytes: 32MiB\nraft.catchupBytesPerSecond: 2MiB\n",
+                    StandardOpenOption.APPEND);
+            cluster.start(NAME_SERVER, 1, 2, 3);
+            cluster.awaitReady(1, 2, 3);
+            awaitVoters(cluster, 1, 2, 3);
+            try (Producer producer = client.producer().deliveryTimeout(PATIENCE).build()) {
+                byte[] body = new byte[256 << 10];
+                new Random(1).nextBytes(body);
+                for (int i = 0; i < 200; i++) {
+                    producer.send(Message.of(TOPIC, body));
+                }
+            }
+
+            for (int slot = 1; slot <= 2; slot++) {
+                cluster.wipe(slot);
+                cluster.start(slot);
+                cluster.awaitReady(slot);
+
+                assertThat(cluster.log(slot)).contains("fetching a snapshot");
+                assertThat(cluster.argosy("raft", "status")).doesNotContain("lacks messages");
+            }
+            awaitVoters(cluster, 3, 11, 12);
+        }
+    }
+
+    @Test
+    void theLossOfTwoOrAllDisksCreatesNoNewGroup() throws Exception {
+        try (HostListCluster cluster = new HostListCluster(folder)) {
+            cluster.start(NAME_SERVER, 1, 2, 3);
+            cluster.awaitReady(1, 2, 3);
+            awaitVoters(cluster, 1, 2, 3);
+            cluster.argosy("produce", TOPIC, "--queue", "0", "-m", "kept");
+            // The survivor must have the message, which a majority without it may have acknowledged.
+            cluster.kill(3);
+            cluster.start(3);
+            cluster.awaitReady(3);
+
+            cluster.wipe(1, 2);
+            cluster.start(1, 2);
+            assertStays(cluster, "the broker group has no leader", 1, 2);
+            assertThat(cluster.readiness(3)).contains("no leader is known");
+
+            cluster.kill(1, 2, 3);
+            cluster.argosy(
+                    "raft",
+                    "recover",
+                    "--data=" + cluster.dataDirectory(3),
+                    "--dead=1=" + cluster.peerAddress(1),
+                    "--dead=2=" + cluster.peerAddress(2),
+                    "--execute",
+                    "--group=g1");
+            cluster.start(1, 2, 3);
+            cluster.awaitReady(1, 2, 3);
+            awaitVoters(cluster, 3, 11, 12);
+            assertThat(stored(cluster)).containsExactly("kept");
+
+            // Within the hour, the name server remembers the group.
+            cluster.wipe(1, 2, 3);
+            cluster.start(1, 2, 3);
+            assertStays(cluster, "broker group g1 has existed before", 1, 2, 3);
+
+            // After the hour, nothing but the time tells this from a first start.
+            cluster.wipe(1, 2, 3);
+            cluster.kill(NAME_SERVER);
+            Instant earlier = Instant.now().minus(Duration.ofMinutes(61));
+            Files.writeString(
+                    cluster.brokerFile(),
+                    Files.readString(cluster.brokerFile())
+                            .replaceFirst("bootstrap.at: .*", "bootstrap.at: " + earlier));
+            cluster.start(NAME_SERVER, 1, 2, 3);
+            assertStays(cluster, "has passed", 1, 2, 3);
+
+            var command =
+                    Pattern.compile("argosy (raft bootstrap --admin \\S+)").matcher(cluster.readiness(2));
+            assertThat(command.find()).isTrue();
+            cluster.argosy(command.group(1).split(" ", -1));
+            cluster.awaitReady(1, 2, 3);
+        }
+    }
+
+    /** Starts a broker and waits for a step. Being ready counts too, because a late kill can let a step slip by. */
+    private static void runUntil(HostListCluster cluster, int slot, String step) {
+        cluster.start(slot);
+        await().atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> cluster.log(slot).contains(step)
+                        || cluster.readiness(slot).startsWith("ready"));
+    }
+
+    private static void assertStays(HostListCluster cluster, String reason, int... slots) {
+        cluster.awaitReadiness(reason, slots);
+        await().during(OBSERVATION).atMost(PATIENCE).untilAsserted(() -> {
+            for (int slot : slots) {
+                assertThat(cluster.readiness(slot)).contains(reason);
+            }
+        });
+    }
+
+    /** Waits until {@code argosy raft status} succeeds and lists exactly these members, all of them voters. */
+    private static void awaitVoters(HostListCluster cluster, Integer... ids) {
+        await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(IllegalStateException.class)
+                .untilAsserted(() -> {
+                    String status = cluster.argosy("raft", "status");
+                    assertThat(Pattern.compile("(\\d+) +(VOTER|LEADER)")
+                                    .matcher(status)
+                                    .results()
+                                    .map(row -> Integer.valueOf(row.group(1))))
+                            .as(status)
+                            .containsExactlyInAnyOrder(ids);
+                    assertThat(status).doesNotContain("LEARNER");
+                });
+    }
+
+    private static List<String> stored(HostListCluster cluster) throws Exception {
+        try (RawGrpcClient client = new RawGrpcClient(cluster.address(1), "reader")) {
+            return client.readQueue(TOPIC, 0).stream()
+                    .map(message -> message.getBody().toStringUtf8())
+                    .toList();
+        }
+    }
+}
