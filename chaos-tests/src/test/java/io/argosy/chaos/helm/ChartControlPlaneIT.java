@@ -35,6 +35,7 @@ final class ChartControlPlaneIT {
 
     private static final String CORE = "/api/v1/namespaces/" + Helm.NAMESPACE;
     private static final String BROKERS = CORE + "/pods?labelSelector=app.kubernetes.io/component%3Dbroker";
+    private static final String STATEFUL_SET = "/apis/apps/v1/namespaces/mq/statefulsets/argosy-g1";
     private static final String BOOTSTRAP_AT = "2027-01-15T09:00:00Z";
 
     /** The first zone has the most and the largest nodes, so the scheduler would prefer it for every pod. */
@@ -64,6 +65,8 @@ final class ChartControlPlaneIT {
         assertThat(brokerNodes()).extracting(node -> node.charAt(0)).containsExactlyInAnyOrder('a', 'b', 'c');
         theBootstrapTimeCannotChange();
         anUpgradeRestartsOneReplicaAtATime();
+        aFailingUpgradeStopsAtTheFirstReplicaAndIsRolledBack();
+        theVolumeSizeChangesWithoutARestart();
         aSecondEvictionIsRejected();
         aLostVolumeGetsANewClaim();
         fiveReplicasAreSpreadOverNodesAndZones();
@@ -136,6 +139,28 @@ final class ChartControlPlaneIT {
                 .containsOnly("argosy:next");
     }
 
+    private void aFailingUpgradeStopsAtTheFirstReplicaAndIsRolledBack() throws Exception {
+        deletedBrokers.clear();
+        upgrade("broker.config.misspelled=1").succeeded();
+        actAsKubeletUntil(() -> api.list(BROKERS).stream().anyMatch(ChartControlPlaneIT::cannotStart));
+
+        helm.run("rollback", "argosy").succeeded();
+        awaitRollout(3);
+
+        assertThat(deletedBrokers).containsOnly("argosy-g1-2");
+    }
+
+    private void theVolumeSizeChangesWithoutARestart() throws Exception {
+        deletedBrokers.clear();
+        api.call("DELETE", STATEFUL_SET, "propagationPolicy: Orphan");
+        actAsKubeletUntil(() -> api.request("GET", STATEFUL_SET, "").statusCode() == 404);
+
+        upgrade("broker.storage.size=90Gi").succeeded();
+        awaitRollout(3);
+
+        assertThat(deletedBrokers).isEmpty();
+    }
+
     private void aSecondEvictionIsRejected() throws Exception {
         actAsKubeletUntil(() -> evict("argosy-g1-0").statusCode() == 201);
 
@@ -143,7 +168,7 @@ final class ChartControlPlaneIT {
 
         assertThat(second.statusCode()).isEqualTo(429);
         assertThat(second.body()).contains("disruption budget");
-        actAsKubeletUntil(() -> deletedBrokers.size() == 4 && isRolledOut(3));
+        actAsKubeletUntil(() -> deletedBrokers.contains("argosy-g1-0") && isRolledOut(3));
     }
 
     private void aLostVolumeGetsANewClaim() throws Exception {
@@ -151,7 +176,7 @@ final class ChartControlPlaneIT {
         JsonNode lost = api.call("DELETE", claim, "").at("/spec/volumeName");
         api.call("DELETE", CORE + "/pods/argosy-g1-1", "");
 
-        actAsKubeletUntil(() -> deletedBrokers.size() == 5 && isRolledOut(3));
+        actAsKubeletUntil(() -> deletedBrokers.contains("argosy-g1-1") && isRolledOut(3));
 
         assertThat(api.call("GET", claim, "").at("/spec/volumeName")).isNotEqualTo(lost);
     }
@@ -235,7 +260,7 @@ final class ChartControlPlaneIT {
     }
 
     private boolean isRolledOut(int replicas) throws Exception {
-        JsonNode set = api.call("GET", "/apis/apps/v1/namespaces/mq/statefulsets/argosy-g1", "");
+        JsonNode set = api.call("GET", STATEFUL_SET, "");
         List<JsonNode> pods = api.list(BROKERS);
         return set.at("/status/observedGeneration").equals(set.at("/metadata/generation"))
                 && pods.size() == replicas
@@ -269,7 +294,7 @@ final class ChartControlPlaneIT {
             if (name(pod).startsWith("argosy-g1-")) {
                 deletedBrokers.add(name(pod));
             }
-        } else if (pod.get("spec").has("nodeName") && !isReady(pod)) {
+        } else if (pod.get("spec").has("nodeName") && !isReady(pod) && !cannotStart(pod)) {
             // The backdated time saves the wait for minReadySeconds. If the pod has changed, the next poll retries.
             api.request("PATCH", path + "/status", """
                     metadata: {resourceVersion: %s}
@@ -280,6 +305,10 @@ final class ChartControlPlaneIT {
                             pod.at("/metadata/resourceVersion"),
                             Instant.now().minusSeconds(60).truncatedTo(ChronoUnit.SECONDS)));
         }
+    }
+
+    private static boolean cannotStart(JsonNode pod) {
+        return pod.at("/metadata/annotations/argosy~1config").asText().contains("misspelled");
     }
 
     private static boolean isTerminating(JsonNode pod) {

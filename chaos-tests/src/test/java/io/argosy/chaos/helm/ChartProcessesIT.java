@@ -1,0 +1,296 @@
+package io.argosy.chaos.helm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Follows the procedures of {@code docs/operate/kubernetes.md} with real servers, while a producer sends. */
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason = "SKIPPED: starts many processes; run it with scripts/verify.sh -Dargosy.long=true")
+@Timeout(900)
+final class ChartProcessesIT {
+
+    /** Spares a busy test machine the optimizing compiler and needless elections. */
+    private static final String VALUES = """
+            broker:
+              javaOptions: -XX:TieredStopAtLevel=1
+              config:
+                raft: {electionMin: 1500ms, electionMax: 2s, maxBytes: 256MiB, segmentSize: 16MiB}
+            namesrv: {javaOptions: "-XX:TieredStopAtLevel=1"}
+            console: {enabled: true}
+            """;
+
+    /** The pod in which the test runs the CLI, because no procedure restarts it. */
+    private static final String CLIENT = "argosy-console";
+
+    private static final String AS_APPLICATION = " -e argosy:8081 --user app --user-secret-file /tmp/app.secret";
+
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private Path directory;
+    private Helm helm;
+    private PodRunner cluster;
+    private String settings = "groups.g1.bootstrapAt=" + Instant.now();
+
+    @BeforeAll
+    static void requireTools() throws Exception {
+        Programs.require("helm", "helm");
+        PodRunner.assumeSupported();
+    }
+
+    @BeforeEach
+    void createClusterSecret(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path temporary) throws Exception {
+        directory = temporary;
+        helm = new Helm(directory);
+        cluster = new PodRunner(directory);
+        Files.writeString(
+                cluster.secret("argosy").resolve("cluster.secret"),
+                UUID.randomUUID().toString());
+    }
+
+    @AfterEach
+    void stop() {
+        timer.shutdownNow();
+        cluster.close();
+    }
+
+    @Test
+    void aLostVolumeIsReplacedAndASecondGroupIsAddedBehindSharedAddressesWithTls() throws Exception {
+        createCertificate();
+        upgrade("broker.address=shared,logFormat=json,tls.secretName=tls,tls.required=true");
+        Load load = new Load();
+        assertThat(argosy("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
+
+        int leader = raftStatus().get("leaderId").asInt();
+        String pod = "argosy-g1-" + (leader - 1);
+        cluster.delete(pod);
+        cluster.deleteClaim("data-" + pod);
+        upgrade("");
+
+        assertThat(cluster.takeHooks())
+                .singleElement()
+                .satisfies(hook -> hook.result().succeeded());
+        awaitVoters(IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> id == leader ? id + 10 : id)
+                .toArray(Integer[]::new));
+
+        upgrade("groups.g2.replicas=1,groups.g2.bootstrapAt=" + Instant.now());
+        awaitHealthy();
+        argosy("topic spread orders").succeeded();
+        argosy("topic create audit --broker-group g2").succeeded();
+        argosy("produce audit -m second" + AS_APPLICATION).succeeded();
+
+        assertThat(cluster.takeHooks())
+                .as("adding a broker group restarts no replica")
+                .isEmpty();
+        assertThat(consume("audit")).containsExactly("second");
+        List<String> sent = load.finish();
+        assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
+        assertThat(cluster.pod(pod).log().lines())
+                .isNotEmpty()
+                .allSatisfy(line ->
+                        assertThat(Manifests.JSON.readTree(line).isObject()).isTrue());
+    }
+
+    @Test
+    void aGroupGrowsToFiveReplicasAndShrinksToThree() throws Exception {
+        upgrade("namesrv.replicas=1");
+        Load load = new Load();
+
+        upgrade("groups.g1.replicas=5");
+
+        awaitVoters(1, 2, 3, 4, 5);
+        assertThat(cluster.takeHooks())
+                .hasSize(3)
+                .allSatisfy(hook -> hook.result().succeeded());
+
+        argosy("raft remove --replica 5 --broker-group g1").succeeded();
+        argosy("raft remove --replica 4 --broker-group g1").succeeded();
+        upgrade("groups.g1.replicas=3");
+
+        awaitVoters(1, 2, 3);
+        assertThat(cluster.takeHooks())
+                .filteredOn(hook -> hook.pod().matches("argosy-g1-[012]"))
+                .hasSize(3)
+                .allSatisfy(hook -> hook.result().succeeded());
+        List<String> sent = load.finish();
+        assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
+    }
+
+    @Test
+    void aManuallyBootstrappedGroupLosesTwoVolumesAndIsRecoveredInTheRecoveryPod() throws Exception {
+        cluster.scale(render("namesrv.replicas=1,groups.g1.bootstrapAt="));
+        await().atMost(Duration.ofMinutes(2))
+                .untilAsserted(() -> argosy("argosy-g1-0", "raft bootstrap --admin argosy-g1-0:10913")
+                        .succeeded());
+        upgrade("");
+        List<String> sent = new Load().finish();
+        await().atMost(Duration.ofSeconds(90))
+                .until(() -> raftStatus().findValuesAsText("lagEntries"), List.of("0", "0", "0")::equals);
+        for (int ordinal = 0; ordinal < 3; ordinal++) {
+            cluster.kill("argosy-g1-" + ordinal);
+        }
+        cluster.deleteClaim("data-argosy-g1-1");
+        cluster.deleteClaim("data-argosy-g1-2");
+
+        upgrade("groups.g1.stopped=true,groups.g1.recoveryPods={0}");
+        String recover =
+                "raft recover --data /var/lib/argosy/data --dead 2=argosy-g1-1:10912 --dead 3=argosy-g1-2:10912";
+        argosy("argosy-g1-0-recovery", recover).succeeded();
+        argosy("argosy-g1-0-recovery", recover + " --execute --group g1").succeeded();
+        upgrade("groups.g1.stopped=false,groups.g1.recoveryPods=null");
+
+        awaitVoters(1, 12, 13);
+        assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
+    }
+
+    /** A producer that sends numbered messages to the topic orders as the user app. */
+    private final class Load {
+
+        private final AtomicInteger count = new AtomicInteger();
+        private final Path log = directory.resolve("producer.log");
+        private final Process producer;
+        private final ScheduledFuture<?> schedule;
+
+        Load() throws Exception {
+            awaitHealthy();
+            String secret = argosy("argosy-g1-0", "user create app").succeeded();
+            cluster.pod(CLIENT)
+                    .exec(secret, List.of("sh", "-c", "sed '' >/tmp/app.secret"))
+                    .succeeded();
+            argosy("topic create orders").succeeded();
+            producer = cluster.pod(CLIENT)
+                    .execInBackground(command("produce orders --file - --timeout 2m" + AS_APPLICATION), log);
+            send();
+            schedule = timer.scheduleAtFixedRate(this::send, 0, 50, TimeUnit.MILLISECONDS);
+            argosy("consume orders --count 1" + AS_APPLICATION).succeeded();
+        }
+
+        private void send() {
+            try {
+                producer.outputWriter().write(count.getAndIncrement() + "\n");
+                producer.outputWriter().flush();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        /** Asserts that all messages were acknowledged, and returns their bodies. */
+        List<String> finish() throws Exception {
+            schedule.cancel(false);
+            timer.shutdown();
+            assertThat(timer.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+            assertThat(producer.isAlive()).as(Files.readString(log)).isTrue();
+            producer.outputWriter().close();
+            assertThat(producer.waitFor()).as(Files.readString(log)).isZero();
+            return IntStream.range(0, count.get()).mapToObj(Integer::toString).toList();
+        }
+    }
+
+    private void upgrade(String values) throws Exception {
+        cluster.apply(render(values));
+    }
+
+    /** Renders the values so far, and additional values in the syntax of {@code --set}. */
+    private Manifests render(String values) throws Exception {
+        settings += values.isEmpty() ? "" : "," + values;
+        return Manifests.parse(helm.runWithValues(VALUES, "template", "argosy", Helm.CHART, "--set", settings)
+                .succeeded());
+    }
+
+    /** Acts as cert-manager: issues a certificate for the names in the chart's Certificate. */
+    private void createCertificate() throws Exception {
+        JsonNode names = helm.render("{broker: {address: shared}, groups: {g2: {}}, tls: {issuerRef: {name: ca}}}")
+                .get("Certificate", "argosy")
+                .at("/spec/dnsNames");
+        Path secret = cluster.secret("tls");
+        Programs.run(List.of(
+                        "openssl",
+                        "req",
+                        "-x509",
+                        "-nodes",
+                        "-newkey",
+                        "ec",
+                        "-pkeyopt",
+                        "ec_paramgen_curve:P-256",
+                        "-subj",
+                        "/CN=argosy",
+                        "-addext",
+                        "subjectAltName=DNS:" + String.join(",DNS:", Manifests.texts(names)),
+                        "-keyout",
+                        secret.resolve("tls.key").toString(),
+                        "-out",
+                        secret.resolve("tls.crt").toString()))
+                .succeeded();
+        Files.copy(secret.resolve("tls.crt"), secret.resolve("ca.crt"));
+    }
+
+    private void awaitHealthy() {
+        await().atMost(Duration.ofSeconds(90))
+                .pollInterval(Duration.ofSeconds(1))
+                .untilAsserted(() -> argosy("cluster status").succeeded());
+    }
+
+    private void awaitVoters(Integer... ids) {
+        await().atMost(Duration.ofSeconds(90))
+                .pollInterval(Duration.ofSeconds(1))
+                .untilAsserted(() -> {
+                    JsonNode members = raftStatus().get("members");
+                    assertThat(members)
+                            .extracting(member -> member.get("replicaId").asInt())
+                            .containsExactlyInAnyOrder(ids);
+                    assertThat(members.findValuesAsText("role")).doesNotContain("LEARNER");
+                });
+    }
+
+    private JsonNode raftStatus() throws Exception {
+        return Manifests.JSON.readTree(
+                argosy("raft status --broker-group g1 -o json").succeeded());
+    }
+
+    private List<String> consume(String topic) throws Exception {
+        String lines = argosy("consume " + topic + " --until-end -o jsonl" + AS_APPLICATION)
+                .succeeded();
+        return Manifests.JSON.readerFor(JsonNode.class).<JsonNode>readValues(lines).readAll().stream()
+                .map(message -> message.get("body").asText())
+                .toList();
+    }
+
+    private Programs.Result argosy(String arguments) throws Exception {
+        return argosy(CLIENT, arguments);
+    }
+
+    private Programs.Result argosy(String pod, String arguments) throws Exception {
+        Programs.Result result = cluster.pod(pod).exec("", command(arguments));
+        System.out.printf("%s $ argosy %s%n%.1500s%s%n", Instant.now(), arguments, result.out(), result.err());
+        return result;
+    }
+
+    private static List<String> command(String arguments) {
+        return List.of(("argosy " + arguments).split(" ", -1));
+    }
+}
