@@ -222,7 +222,7 @@ class LoadBalancerIT {
     private static String documentedConfiguration(TestCluster cluster, String address, String algorithm)
             throws IOException {
         String page = Files.readString(Path.of(TestCluster.required("argosy.home"), "docs/operate/load-balancer.md"));
-        int begin = page.indexOf('\n', page.indexOf("```text")) + 1;
+        int begin = page.indexOf('\n', page.indexOf("```properties")) + 1;
         String text = page.substring(begin, page.indexOf("```", begin))
                 .stripIndent()
                 .replace("bind :10911", "bind " + address + "\n    source " + BALANCER_SOURCE)
