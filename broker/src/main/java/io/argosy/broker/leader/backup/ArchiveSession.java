@@ -23,7 +23,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -256,8 +255,8 @@ final class ArchiveSession {
     private void archive(OpenJournal parts, ChunkPipeline pipeline) {
         boolean handingOver = initial.mode() == BackupState.Mode.HANDING_OVER;
         pipeline.advance(handingOver || context.dependencies.retentionWaits().getAsBoolean());
-        // Maintenance deletes objects, so it never runs while a checkpoint that may reuse them is under way.
-        parts.checkpoints.advance(progress, parts.maintenance.isIdle());
+        // Expiry deletes objects, so it never runs while a checkpoint that may reuse them is under way.
+        parts.checkpoints.advance(progress, !parts.maintenance.isExpiring());
         if (parts.checkpoints.isIdle()) {
             parts.maintenance.advance(progress, this::verified);
         }
@@ -357,14 +356,8 @@ final class ArchiveSession {
     }
 
     private BackupStatus currentStatus() {
-        Optional<String> problem = Stream.of(
-                        divergence,
-                        starter.problem(),
-                        journal.problem(),
-                        chunks.flatMap(ChunkPipeline::problem),
-                        open.flatMap(parts -> parts.checkpoints.problem().or(parts.maintenance::problem)))
-                .flatMap(Optional::stream)
-                .findFirst();
+        Optional<String> stall =
+                divergence.or(starter::problem).or(journal::problem).or(() -> chunks.flatMap(ChunkPipeline::problem));
         boolean handedOver = handOverIndex.isPresent()
                 && progress.archivedIndex() >= handOverIndex.getAsLong()
                 && accepted.filter(head -> head.isRestorable(head.last().index()))
@@ -377,7 +370,8 @@ final class ArchiveSession {
                 working.map(ChunkPipeline::pendingBytes)
                         .orElseGet(() -> ChunkPipeline.estimateBytesAfter(
                                 context.dependencies.raft().status(), progress.archivedIndex())),
-                problem,
+                stall.or(() -> open.flatMap(parts -> parts.checkpoints.problem().or(parts.maintenance::problem))),
+                stall.isPresent(),
                 phase == Phase.DIVERGED,
                 handedOver);
     }

@@ -25,8 +25,8 @@ public record BackupEnvironment(
         LongSupplier recoveryEpoch,
         Supplier<UUID> ids) {
 
-    /** The parallel uploads, and one thread each for the log, the journal, and checkpoints or maintenance. */
-    public static final int IO_THREADS = ChunkPipeline.UPLOADS_MAX + 3;
+    /** The parallel uploads, and one thread each for the log, the journal, checkpoints or expiry, and verification. */
+    public static final int IO_THREADS = ChunkPipeline.UPLOADS_MAX + 4;
 
     /** Opens the broker group's archive. May block. */
     @FunctionalInterface

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Expires the objects that are older than the window after each checkpoint, and verifies the backup daily. A failed
  * expiry is repeated only after the next checkpoint, so that a store that forbids deletions still gets checkpoints.
+ * A verification reads every journal record and can take hours, so nothing waits for it.
  */
 final class BackupMaintenance {
 
@@ -58,7 +60,7 @@ final class BackupMaintenance {
 
     /** @param verified receives the problem that a verification found, or an empty string */
     void advance(BackupProgress progress, Consumer<String> verified) {
-        if (!isIdle()) {
+        if (isExpiring()) {
             return;
         }
         if (expiryRequested && context.dependencies.clockChecked().getAsBoolean()) {
@@ -83,16 +85,21 @@ final class BackupMaintenance {
     private boolean isVerificationDue(BackupProgress progress) {
         long lastMillis = Math.max(progress.verifiedMillis(), context.state().sinceMillis());
         Duration interval = progress.damage().isEmpty() ? VERIFY_INTERVAL : VERIFY_AGAIN_INTERVAL;
-        return context.millis() - lastMillis >= interval.toMillis()
+        return !verification.isRunning()
+                && context.millis() - lastMillis >= interval.toMillis()
                 && (verification.problem().isEmpty()
                         || context.hasPassed(verifyStartedNanos.orElseThrow(), VERIFY_RETRY));
     }
 
     /** Runs on the I/O executor. */
     private String verify() throws IOException {
-        List<VerificationReport.Problem> problems = archive.verify(
-                        writer.head().timeline(), false, VerificationProgress.NONE)
-                .problems();
+        VerificationProgress untilClosed = (timeline, done, total) -> {
+            if (context.isClosed()) {
+                throw new CancellationException("the backup session has ended");
+            }
+        };
+        List<VerificationReport.Problem> problems =
+                archive.verify(writer.head().timeline(), false, untilClosed).problems();
         if (problems.isEmpty()) {
             return "";
         }
@@ -122,8 +129,8 @@ final class BackupMaintenance {
         });
     }
 
-    boolean isIdle() {
-        return !expiry.isRunning() && !verification.isRunning() && cutoffMillis.isEmpty();
+    boolean isExpiring() {
+        return expiry.isRunning() || cutoffMillis.isPresent();
     }
 
     Optional<String> problem() {

@@ -13,7 +13,8 @@ import java.util.Optional;
  *
  * @param progress the contents of the journal, which may be ahead of the replicated progress
  * @param pendingSinceMillis when the oldest entry that is not in the journal was committed; 0 if there is none
- * @param problem why the backup makes no progress
+ * @param problem why a task of the backup has failed
+ * @param stalled whether the problem keeps entries from the journal; a failed checkpoint, expiry or verification does not
  * @param handedOver whether a hand-over is complete
  */
 record BackupStatus(
@@ -21,6 +22,7 @@ record BackupStatus(
         long pendingSinceMillis,
         long pendingBytes,
         Optional<String> problem,
+        boolean stalled,
         boolean diverged,
         boolean handedOver) {
 
@@ -30,7 +32,7 @@ record BackupStatus(
     /** @param leader empty on a follower */
     static BackupInfo describe(BackupState state, Optional<BackupStatus> leader, BackupConfig config, long nowMillis) {
         BackupStatus own =
-                leader.orElseGet(() -> new BackupStatus(state.progress(), 0, 0, Optional.empty(), false, false));
+                leader.orElseGet(() -> new BackupStatus(state.progress(), 0, 0, Optional.empty(), false, false, false));
         BackupProgress progress = own.progress;
         // The time of a checkpoint is that of its last entry, which is up to a heartbeat old in an idle broker group.
         long overdueMillis = config.checkpointInterval()
@@ -74,11 +76,11 @@ record BackupStatus(
             case TAKEN_OVER -> State.TAKEN_OVER;
             case HANDING_OVER -> handedOver ? State.HANDED_OVER : State.HANDING_OVER;
             case ON -> {
-                if (problem.isPresent()) {
-                    yield diverged ? State.DIVERGED : State.FAILING;
-                }
                 boolean restorable =
                         progress.checkpointIndex() > 0 && state.gaps().stream().noneMatch(BackupState.Gap::isOpen);
+                if (stalled || (problem.isPresent() && !restorable)) {
+                    yield diverged ? State.DIVERGED : State.FAILING;
+                }
                 yield restorable ? State.ARCHIVING : State.STARTING;
             }
         };

@@ -1,9 +1,11 @@
 package io.argosy.broker.leader.backup;
 
 import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveException;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.Timeline;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -25,16 +27,16 @@ public final class StoreProbe {
     /**
      * Writes a probe object, lets the other replicas look for it, and deletes it.
      *
-     * @param onlyWriter if present, an open timeline of a broker group with another UUID is a problem
+     * @param groupUuid an open timeline of a broker group with another UUID is a problem
      * @param others asks the other replicas to {@link #follow} with the ID of the probe
      */
     public CompletableFuture<Optional<String>> lead(
-            Optional<UUID> onlyWriter, Function<UUID, CompletableFuture<Optional<String>>> others) {
+            UUID groupUuid, Function<UUID, CompletableFuture<Optional<String>>> others) {
         UUID probe = environment.ids().get();
         return attempt(() -> {
                     Archive archive = environment.archive().open();
                     archive.writeProbe(probe);
-                    return onlyWriter.isPresent() ? otherWriter(archive, onlyWriter.get()) : Optional.empty();
+                    return otherTimeline(archive, groupUuid);
                 })
                 .thenCompose(own -> own.isPresent() ? CompletableFuture.completedFuture(own) : others.apply(probe))
                 .thenCompose(problem -> attempt(() -> {
@@ -44,8 +46,17 @@ public final class StoreProbe {
                         .thenApply(deletion -> problem.or(() -> deletion)));
     }
 
-    private static Optional<String> otherWriter(Archive archive, UUID groupUuid) throws IOException {
-        return archive.timelines().stream()
+    /** Looks for a timeline that would keep a restore or a standby from choosing the new one. */
+    private static Optional<String> otherTimeline(Archive archive, UUID groupUuid) throws IOException {
+        List<Timeline> timelines;
+        try {
+            timelines = archive.timelines();
+        } catch (ArchiveException e) {
+            return Optional.of("a timeline is unreadable. " + e.getMessage() + " If it cannot be repaired, set a new"
+                    + " backup.url; or disable the backup, move the directory of that timeline out of the store, and"
+                    + " enable the backup again");
+        }
+        return timelines.stream()
                 .map(Timeline::head)
                 .filter(head ->
                         head.seal().isEmpty() && !head.owner().groupUuid().equals(groupUuid))

@@ -72,7 +72,7 @@ final class TimelineStarter {
                     .map(JournalHead::timeline)
                     .toList();
         } catch (ArchiveException e) {
-            // A reset must work although an earlier timeline is damaged.
+            // A broker group that has taken over needs a backup although an unrelated timeline is damaged.
             log.warn("earlier backup timelines stay unsealed, because one is unreadable: {}", e.getMessage());
             return List.of();
         }

@@ -69,7 +69,7 @@ final class BackupHandler {
             propose(action, window, call);
             return;
         }
-        var unused = checkStore(action == Action.ENABLE).thenAccept(problem -> {
+        var unused = checkStore().thenAccept(problem -> {
             if (!call.failsPrecondition(problem.map(text -> "the backup store cannot be used: " + text))) {
                 propose(action, window, call);
             }
@@ -104,7 +104,8 @@ final class BackupHandler {
                 action == Action.RESET
                         ? Optional.empty()
                         : Optional.of("was taken over by another cluster. Stop its brokers; or, if the other cluster"
-                                + " must not be used, stop that cluster and run 'argosy backup reset'");
+                                + " must not be used, stop that cluster, give this one a new backup.url, and run 'argosy"
+                                + " backup reset'");
         };
         return why.map(text -> "broker group " + dependencies.groupName() + " " + text);
     }
@@ -135,10 +136,9 @@ final class BackupHandler {
     /**
      * Checks that every replica can write to the store, and can read an object that this replica has written.
      *
-     * @param exclusive whether a backup that another cluster is writing under the same name is a problem
      * @return a future of the problem, which never fails
      */
-    private CompletableFuture<Optional<String>> checkStore(boolean exclusive) {
+    private CompletableFuture<Optional<String>> checkStore() {
         RaftStatus status = dependencies.node().status();
         List<ReplicaId> others = status.membership().stream()
                 .flatMap(membership -> membership.members().stream())
@@ -146,7 +146,7 @@ final class BackupHandler {
                 .filter(id -> !id.equals(status.self()))
                 .toList();
         return archiver.probe()
-                .lead(status.groupUuid().filter(own -> exclusive), probe -> askAll(others, probe))
+                .lead(status.groupUuid().orElseThrow(), probe -> askAll(others, probe))
                 .completeOnTimeout(
                         Optional.of("the store or a replica did not respond within " + PROBE_TIMEOUT.toSeconds()
                                 + " s; check backup.url and the network, and try again"),

@@ -357,6 +357,75 @@ final class ArchiverTest {
                 .isGreaterThan(replica.millis() - ofMinutes(1).toMillis());
     }
 
+    /** Runs the daily verification, and an action while the verification waits for the first journal record. */
+    private void duringVerification(ArchivingReplica replica, Runnable action) {
+        store.setFaults((operation, key) -> {
+            if (operation == Operation.GET && key.matches(".*/journal/0+1")) {
+                store.setFaults(FaultPolicy.NONE);
+                action.run();
+            }
+            return Fault.NONE;
+        });
+        replica.skip(ofDays(1));
+        replica.run(SETTLE);
+    }
+
+    @Test
+    void slowVerificationDoesNotDelayCheckpoints() {
+        ArchivingReplica replica = archiving();
+        List<Boolean> overdue = new ArrayList<>();
+
+        duringVerification(replica, () -> {
+            replica.skip(ofHours(4));
+            write(replica);
+            overdue.add(replica.status().getCheckpointOverdue());
+        });
+
+        assertThat(overdue).containsExactly(false);
+    }
+
+    @Test
+    void verificationEndsWithItsSession() {
+        ArchivingReplica replica = archiving();
+        List<String> laterRequests = new ArrayList<>();
+
+        duringVerification(replica, () -> {
+            replica.configure(Action.DISABLE, Duration.ZERO);
+            replica.run(SETTLE);
+            store.setFaults((operation, key) -> {
+                laterRequests.add(key);
+                return Fault.NONE;
+            });
+        });
+
+        assertThat(replica.status().getState()).isEqualTo(State.OFF);
+        assertThat(laterRequests).isEmpty();
+    }
+
+    @Test
+    void failedExpiryIsReportedButLeavesTheBackupReadyForAHandOver() {
+        ArchivingReplica replica = archiving();
+        store.setFaults((operation, key) ->
+                operation == Operation.LIST && key.endsWith("/manifest/") ? Fault.DROP_REQUEST : Fault.NONE);
+
+        replica.skip(ofHours(2));
+        write(replica);
+
+        assertThat(replica.status().getProblem()).contains("cannot delete expired objects");
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
+    }
+
+    @Test
+    void backupIsFailingWhileItsFirstCheckpointCannotBeUploaded() {
+        ArchivingReplica replica = start(List.of(), 0);
+        store.setFaults((operation, key) -> key.contains("/state/") ? Fault.DROP_REQUEST : Fault.NONE);
+
+        replica.configure(Action.ENABLE, ofDays(2));
+        replica.run(SETTLE);
+
+        assertThat(replica.status().getState()).isEqualTo(State.FAILING);
+    }
+
     @Test
     void checkpointIsOverdueAfterThreeIntervals() {
         ArchivingReplica replica = archiving();
@@ -379,16 +448,17 @@ final class ArchiverTest {
         ArchivingReplica leader = archiving();
         var elsewhere = new ArchivingReplica(new InMemoryStore(), BackupConfig.DEFAULT, directory, List.of(), 0);
         List<String> keys = store.keys();
+        UUID groupUuid = leader.raft.status().groupUuid().orElseThrow();
 
-        var otherStore = leader.archiver.probe().lead(Optional.empty(), probe -> {
+        var otherStore = leader.archiver.probe().lead(groupUuid, probe -> {
             var answer = elsewhere.archiver.probe().follow(probe);
             elsewhere.run(Duration.ZERO);
             return answer;
         });
         var otherCluster = leader.archiver
                 .probe()
-                .lead(Optional.of(new UUID(7, 7)), probe -> CompletableFuture.completedFuture(Optional.empty()));
-        var sameStore = leader.archiver.probe().lead(Optional.empty(), leader.archiver.probe()::follow);
+                .lead(new UUID(7, 7), probe -> CompletableFuture.completedFuture(Optional.empty()));
+        var sameStore = leader.archiver.probe().lead(groupUuid, leader.archiver.probe()::follow);
         leader.run(Duration.ZERO);
 
         assertThat(otherStore.join().orElseThrow()).contains("All replicas need the same bucket");

@@ -10,10 +10,12 @@ import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.DirectoryStore;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.Seal;
+import io.argosy.archive.TimelineOwner;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.embedded.DevCluster;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -70,6 +72,13 @@ final class BackupCommandsTest {
         return new Archive(new DirectoryStore(directory.resolve("backup")), ArchiveKeys.NONE, "g1");
     }
 
+    private void expectResetRejected(String reason) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(run("backup", "reset", "--broker-group", "g1", "--yes")
+                                .err())
+                        .contains(reason));
+    }
+
     private void expectFenced(String reason) {
         for (Run rejected : List.of(
                 run("produce", "orders", "-m", "late"),
@@ -115,6 +124,13 @@ final class BackupCommandsTest {
                 .contains("every replica must check the store");
 
         cluster.replicas().start(cluster.replicas().dead().get(0));
+        UUID successor = new UUID(8, 8);
+        archive().begin(successor, new TimelineOwner(new UUID(7, 7), 0), head.last(), head.writtenMillis());
+        expectResetRejected("Give this cluster its own backup.url");
+        Path successorDirectory = directory.resolve("backup/g1/" + successor);
+        Files.writeString(successorDirectory.resolve("journal/0000000000000000001"), "damaged");
+        expectResetRejected("move the directory of that timeline out of the store");
+        Files.move(successorDirectory, directory.resolve("moved"));
         await().atMost(PATIENCE).untilAsserted(() -> succeed("backup", "reset", "--broker-group", "g1", "--yes"));
         awaitStates("archiving", "archiving");
         assertThat(succeed("consume", "orders", "--group", "billing", "--count", "2")
