@@ -77,6 +77,9 @@ final class BackupReplayer implements Closeable {
     private volatile Progress progress = new Progress(RestoreState.RESTORE_STATE_REPLAYING, 0, Optional.empty(), 0, "");
     private volatile boolean stopping;
 
+    /** Whether a promotion is choosing the last entry, which the replay must not pass. */
+    private volatile boolean held;
+
     BackupReplayer(
             RestoreConfig config,
             ArchiveOpener archive,
@@ -103,7 +106,7 @@ final class BackupReplayer implements Closeable {
     Duration step() {
         lock.lock();
         try {
-            if (file.record().hasPromotion()) {
+            if (held || file.record().hasPromotion()) {
                 return POLL;
             }
             if (pass.isEmpty()) {
@@ -123,13 +126,14 @@ final class BackupReplayer implements Closeable {
     }
 
     /**
-     * Replays everything that the backup contains now, up to {@code restore.to}.
+     * Replays everything that the backup contains now, up to {@code restore.to}, and stays there until {@link #resume}.
      *
      * @return the progress afterwards, whose state is FAILED if the end was not reached
      */
     Progress catchUp() {
         lock.lock();
         try {
+            held = true;
             if (progress.state != RestoreState.RESTORE_STATE_READY) {
                 long endIndex = begin(false).endIndex;
                 while (advance() && openStore().lastIndex() < endIndex) {
@@ -143,6 +147,11 @@ final class BackupReplayer implements Closeable {
             lock.unlock();
         }
         return progress;
+    }
+
+    /** Lets the replay continue after {@link #catchUp}, unless a promotion was accepted. */
+    void resume() {
+        held = false;
     }
 
     /**
@@ -222,6 +231,11 @@ final class BackupReplayer implements Closeable {
                         + store.map(ReplayedStore::lastIndex).orElse(0L) + ", so the replay starts again");
             }
             install(timeline, plan);
+        } else if (loadedMillis == 0) {
+            log.info(
+                    "resuming the replay timeline={} afterIndex={}",
+                    timeline.id(),
+                    openStore().lastIndex());
         }
         return read(timeline, limit, plan.end().index());
     }
@@ -248,6 +262,7 @@ final class BackupReplayer implements Closeable {
                         + location.raft().groupName() + ": check restore.from and group"));
         long toMillis = config.to().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
         if (current.head().createdMillis() <= toMillis) {
+            requireCheckpoint(current);
             return current;
         }
         return archive.open().timelines().stream()
@@ -257,6 +272,21 @@ final class BackupReplayer implements Closeable {
                                 && toMillis <= period.to().timeMillis()))
                 .max(Comparator.comparingLong(timeline -> timeline.head().createdMillis()))
                 .orElse(current);
+    }
+
+    /** Names the newest restorable timeline if the current one has no checkpoint yet, as after a reset of the backup. */
+    private void requireCheckpoint(Timeline current) throws IOException {
+        if (!current.head().periods().isEmpty()) {
+            return;
+        }
+        Optional<Timeline> earlier = archive.open().timelines().stream()
+                .filter(timeline -> !timeline.head().periods().isEmpty())
+                .max(Comparator.comparingLong(timeline -> timeline.head().createdMillis()));
+        if (earlier.isPresent()) {
+            throw new ArchiveException("the current timeline of the backup has no checkpoint yet. An earlier one ends at "
+                    + earlier.get().head().last().time() + ": to restore it, set restore.timeline to "
+                    + earlier.get().id());
+        }
     }
 
     private Timeline timeline(UUID id) throws IOException {
@@ -338,6 +368,7 @@ final class BackupReplayer implements Closeable {
     }
 
     private void replaceStore(LogPosition base, Optional<String> checkpoint) throws IOException {
+        requireRunning();
         closeStore();
         file.update(record -> record.clearTimeline());
         Membership membership = file.membership().orElseThrow();

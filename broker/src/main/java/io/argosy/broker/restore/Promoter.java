@@ -71,11 +71,15 @@ record Promoter(
             ByteString replaced = takeOver ? seal(membership.groupUuid()) : ByteString.EMPTY;
             // The others pause before this replica reads the end of the backup, so none of them is past that end.
             List<SyncStandbyResponse> paused = agreement.members(peers.ask(true));
+            try {
             Progress progress = replayer.catchUp();
             requireReplayed(progress, takeOver);
             agreement.accept(propose(takeOver, progress, paused)
                     .setReplacedGroupUuid(replaced)
                     .build());
+            } finally {
+                replayer.resume();
+            }
         }
         Promotion accepted = file.record().getPromotion();
         if (accepted.getTakeOver() != takeOver) {
