@@ -20,12 +20,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -187,8 +189,9 @@ public final class DevCluster implements AutoCloseable {
         this.ports = ports;
         this.hosts = hosts;
         this.lifecycle = lifecycle;
+        restoreOf(folder, ports).install();
         NamesrvConfig defaults = NamesrvConfig.local(secretFile);
-        Namesrv namesrv = lifecycle.add(
+        lifecycle.add(
                 "name server",
                 Namesrv.start(new NamesrvConfig(
                         hosts.listen(ports.namesrvAt(0)),
@@ -200,7 +203,7 @@ public final class DevCluster implements AutoCloseable {
                         ENCRYPTION,
                         defaults.remotingClients())));
         for (int group = 1; group <= ports.groups(); group++) {
-            groups.add(begin(group, group == 1 ? folder : folder.resolve(name(group)), namesrv, purpose, failure));
+            groups.add(begin(configs(group, folder, secretFile, ports, hosts, purpose), failure));
         }
         replicas = groups.get(0);
     }
@@ -237,8 +240,17 @@ public final class DevCluster implements AutoCloseable {
                 .toList();
     }
 
-    private EmbeddedBrokerGroup begin(
-            int group, Path folder, Namesrv namesrv, Purpose purpose, FatalErrorHandler failure) {
+    private EmbeddedBrokerGroup begin(List<BrokerConfig> configs, FatalErrorHandler failure) {
+        EmbeddedBrokerGroup started = lifecycle.add(
+                "replicas", new EmbeddedBrokerGroup(configs, new HostPort(hosts.here(), ports.namesrv()), failure));
+        started.begin();
+        return started;
+    }
+
+    /** Returns the configurations of a broker group's replicas, with their data directories below {@code root}. */
+    private static List<BrokerConfig> configs(
+            int group, Path root, Path secretFile, DevPorts ports, Hosts hosts, Purpose purpose) {
+        Path folder = group == 1 ? root : root.resolve(name(group));
         DevPorts own = ports.ofGroup(group);
         SortedMap<Integer, ReplicaAddresses> advertised = new TreeMap<>();
         own.addresses()
@@ -257,7 +269,7 @@ public final class DevCluster implements AutoCloseable {
                             ops,
                             folder.resolve("broker-" + replica),
                             secretFile,
-                            List.of(namesrv.registrationAddress()))
+                            List.of(ports.namesrvAt(1)))
                     .withGroup(name(group))
                     .withTls(ENCRYPTION)
                     .withBackup(BackupConfig.toDirectory(secretFile.resolveSibling("backup")))
@@ -266,10 +278,35 @@ public final class DevCluster implements AutoCloseable {
                             hosts.listen(addresses.client()), addresses.peer(), hosts.listen(addresses.admin()), ops));
             configs.add(config);
         });
-        EmbeddedBrokerGroup started = lifecycle.add(
-                "replicas", new EmbeddedBrokerGroup(configs, new HostPort(hosts.here(), ports.namesrv()), failure));
-        started.begin();
-        return started;
+        return configs;
+    }
+
+    /**
+     * Restores a stopped cluster to an earlier time from its backup. The next {@link #start} continues from there.
+     *
+     * @param progress receives a line for the user when the restore has advanced
+     * @return the directory into which that start moves the replaced replicas
+     * @throws ServerStartException if the cluster is running, or the time cannot be restored
+     */
+    public static Path restore(Path folder, DevPorts ports, Instant time, Consumer<String> progress) {
+        if (!Files.isDirectory(folder.resolve("backup"))) {
+            throw new ServerStartException(
+                    ExitCode.START_FAILED,
+                    folder + " has no backup: run 'argosy backup enable' while the cluster runs, and any later time"
+                            + " can be restored");
+        }
+        restoreOf(folder, ports).restoreTo(time, progress);
+        return folder.resolve(DevRestore.REPLACED);
+    }
+
+    private static DevRestore restoreOf(Path folder, DevPorts ports) {
+        Path secretFile = secret(folder);
+        return new DevRestore(
+                folder,
+                root -> IntStream.rangeClosed(1, ports.groups())
+                        .mapToObj(group -> configs(group, root, secretFile, ports, Hosts.LOOPBACK, Purpose.DEVELOPMENT))
+                        .flatMap(List::stream)
+                        .toList());
     }
 
     private static Path secret(Path folder) {

@@ -3,6 +3,7 @@ package io.argosy.cli.servers;
 import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.FileErrorText;
+import io.argosy.admin.format.TimeArgumentParser;
 import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.cli.profiles.LocalClusterProfile;
@@ -21,6 +22,8 @@ import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -44,7 +47,7 @@ import picocli.CommandLine.Spec;
                     + " write no profile, set ARGOSY_PROFILE=none."
         },
         mixinStandardHelpOptions = true,
-        footer = {"argosy dev", "argosy dev --dir sandbox --base-port 20000"})
+        footer = {"argosy dev", "argosy dev --dir sandbox --base-port 20000", "argosy dev --restore-to 10m"})
 public final class DevClusterCommand implements Runnable {
 
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
@@ -93,6 +96,13 @@ public final class DevClusterCommand implements Runnable {
                     + " replica. By default, the command starts the broker groups that exist in the data directory")
     private int groups = 1;
 
+    @Option(
+            names = "--restore-to",
+            paramLabel = "TIME",
+            description = "Undo everything after this time before the cluster starts, from the backup that 'argosy"
+                    + " backup enable' began. Examples: " + TimeArgumentParser.EXAMPLES)
+    private @Nullable String restoreTo;
+
     @Override
     public void run() {
         long startNanos = System.nanoTime();
@@ -101,10 +111,17 @@ public final class DevClusterCommand implements Runnable {
         CommandFailure.usageIf(
                 groups < 1 || groups > DevCluster.GROUPS_MAX, "--groups must be from 1 to " + DevCluster.GROUPS_MAX);
         groups = Math.max(groups, DevCluster.groupsIn(where));
+        Optional<Instant> restoreTime = Optional.ofNullable(restoreTo)
+                .map(text -> TimeArgumentParser.of(text)
+                        .orElseThrow(() -> CommandFailure.usage(
+                                "invalid --restore-to '" + text + "'; examples: " + TimeArgumentParser.EXAMPLES)));
         DevPorts ports;
         DevCluster cluster;
         try {
             ports = ports();
+            if (restoreTime.isPresent()) {
+                restore(where, ports, restoreTime.get());
+            }
             say("starting a name server and " + (DevPorts.REPLICAS + groups - 1) + " replicas"
                     + (groups == 1 ? "" : " in " + groups + " broker groups") + ", data in " + where + " ...");
             cluster = DevCluster.start(where, ports, DevCluster.Hosts.of(host, advertised));
@@ -134,6 +151,12 @@ public final class DevClusterCommand implements Runnable {
             cluster.close();
             Thread.currentThread().interrupt();
         }
+    }
+
+    private void restore(Path where, DevPorts ports, Instant time) {
+        say("restoring " + where + " to " + time.truncatedTo(ChronoUnit.SECONDS) + " ...");
+        Path replaced = DevCluster.restore(where, ports.withGroups(DevCluster.groupsIn(where)), time, this::say);
+        say("restored; the previous data is kept in " + replaced);
     }
 
     private static String explain(ServerStartException failure, Path folder) {

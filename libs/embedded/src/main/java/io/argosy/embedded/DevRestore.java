@@ -1,0 +1,171 @@
+package io.argosy.embedded;
+
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.ReplicaRestore;
+import io.argosy.broker.restore.PromotionRejectedException;
+import io.argosy.broker.restore.RestoreConfig;
+import io.argosy.broker.restore.RestoringReplica;
+import io.argosy.proto.v1.RestoreInfo;
+import io.argosy.proto.v1.RestoreState;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.server.process.ComponentLifecycle;
+import io.argosy.server.process.ExitCode;
+import io.argosy.server.process.ServerStartException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Restores a stopped development cluster from its own backup. The replicas are restored in the subdirectory
+ * {@code restoring}, which is renamed to {@code restored} when all are promoted. Only then do they replace the old
+ * replicas, so a rejected time changes nothing, and an interrupted restore can be repeated.
+ */
+final class DevRestore {
+
+    /** The subdirectory that keeps the replicas which the last restore replaced. */
+    static final String REPLACED = "before-restore";
+
+    private static final String RESTORING = "restoring";
+    private static final String RESTORED = "restored";
+
+    private final Path folder;
+    private final Function<Path, List<BrokerConfig>> configs;
+
+    /** @param configs returns the configurations of all replicas, with their data directories in the given directory */
+    DevRestore(Path folder, Function<Path, List<BrokerConfig>> configs) {
+        this.folder = folder;
+        this.configs = configs;
+    }
+
+    /**
+     * Restores all broker groups to the given time. They take over the backup, which keeps the undone history too.
+     *
+     * @param progress receives a line for the user when the replay has advanced
+     * @throws ServerStartException if the time cannot be restored, or the cluster is running
+     */
+    void restoreTo(Instant time, Consumer<String> progress) {
+        try (ComponentLifecycle running = new ComponentLifecycle()) {
+            for (BrokerConfig old : configs.apply(folder)) {
+                if (Files.isDirectory(old.dataFolder())) {
+                    running.add("lock", new FileSystemDisk().lock(old.dataFolder()));
+                }
+            }
+            replayAndPromote(time, progress);
+            deleteRecursively(folder.resolve(REPLACED));
+            Files.move(folder.resolve(RESTORING), folder.resolve(RESTORED));
+        } catch (Disk.StoreLockedException e) {
+            throw new ServerStartException(ExitCode.DATA_FOLDER_IN_USE, "the cluster in " + folder + " is running", e);
+        } catch (IOException | PromotionRejectedException e) {
+            throw new ServerStartException(ExitCode.START_FAILED, "the restore failed: " + e.getMessage(), e);
+        }
+    }
+
+    private void replayAndPromote(Instant time, Consumer<String> progress)
+            throws IOException, PromotionRejectedException {
+        Optional<String> failure;
+        try (ComponentLifecycle running = new ComponentLifecycle()) {
+            List<RestoringReplica> replicas = new ArrayList<>();
+            List<RestoringReplica> firstOfEachGroup = new ArrayList<>();
+            for (BrokerConfig config : configs.apply(folder.resolve(RESTORING))) {
+                var restore =
+                        new RestoreConfig(config.backup().url().orElseThrow(), Optional.of(time), Optional.empty());
+                RestoringReplica replica = running.add("restore", ReplicaRestore.start(config, restore))
+                        .replica();
+                replicas.add(replica);
+                if (config.replica() == config.replicas().firstKey()) {
+                    firstOfEachGroup.add(replica);
+                }
+            }
+            failure = awaitReplay(replicas, progress);
+            if (failure.isEmpty()) {
+                for (RestoringReplica replica : firstOfEachGroup) {
+                    var unused = replica.promote(true);
+                }
+                replicas.forEach(replica -> replica.done().join());
+            }
+        }
+        if (failure.isPresent()) {
+            deleteRecursively(folder.resolve(RESTORING));
+            throw new ServerStartException(ExitCode.START_FAILED, failure.get() + " The cluster is unchanged.");
+        }
+    }
+
+    /** Waits until all replicas have reached the time, and returns why one of them cannot. */
+    private static Optional<String> awaitReplay(List<RestoringReplica> replicas, Consumer<String> progress) {
+        int shownPercent = 0;
+        while (true) {
+            int shown = shownPercent;
+            List<RestoreInfo> infos = ConditionPoller.await(
+                    "the replay to advance",
+                    () -> Optional.of(replicas.stream()
+                                    .map(RestoringReplica::info)
+                                    .toList())
+                            .filter(now -> failure(now).isPresent() || percent(now) > shown));
+            int percent = percent(infos);
+            if (failure(infos).isPresent() || percent == 100) {
+                return failure(infos);
+            }
+            if (percent / 10 > shownPercent / 10) {
+                progress.accept("replayed " + percent + " % of the backup");
+            }
+            shownPercent = percent;
+        }
+    }
+
+    private static int percent(List<RestoreInfo> infos) {
+        return infos.stream()
+                .mapToInt(info -> info.hasPromotion() ? 100 : info.getPercent())
+                .min()
+                .orElseThrow();
+    }
+
+    private static Optional<String> failure(List<RestoreInfo> infos) {
+        return infos.stream()
+                .filter(info -> info.getState() == RestoreState.RESTORE_STATE_FAILED)
+                .map(RestoreInfo::getProblem)
+                .findFirst();
+    }
+
+    /** Moves promoted replicas into place, if a restore has left any. */
+    void install() {
+        Path restored = folder.resolve(RESTORED);
+        try {
+            for (BrokerConfig config : configs.apply(folder)) {
+                Path relative = folder.relativize(config.dataFolder());
+                if (Files.exists(restored.resolve(relative))) {
+                    if (Files.exists(config.dataFolder())) {
+                        move(config.dataFolder(), folder.resolve(REPLACED).resolve(relative));
+                    }
+                    move(restored.resolve(relative), config.dataFolder());
+                }
+            }
+            deleteRecursively(restored);
+        } catch (IOException e) {
+            throw ServerStartException.cannotWrite(folder, e);
+        }
+    }
+
+    private static void move(Path from, Path to) throws IOException {
+        Files.createDirectories(to.resolveSibling(""));
+        Files.move(from, to);
+    }
+
+    private static void deleteRecursively(Path directory) throws IOException {
+        if (Files.exists(directory)) {
+            try (Stream<Path> files = Files.walk(directory)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+}
