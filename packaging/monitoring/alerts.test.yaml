@@ -625,6 +625,22 @@ tests:
         exp_alerts:
           - exp_labels: {job: argosy, severity: critical}
             exp_annotations: {summary: "The backup has diverged, is damaged, or has no recent checkpoint"}
+  - name: ArgosyStandbyLags
+    interval: 1m
+    input_series:
+      - series: 'argosy_standby_lag_seconds{job="argosy",instance="a:1"}'
+        values: 299 360x10
+      - series: 'argosy_standby_lag_seconds{job="argosy",instance="b:1"}'
+        values: 0x10
+    alert_rule_test:
+      - alertname: ArgosyStandbyLags
+        eval_time: 0m
+        exp_alerts: []
+      - alertname: ArgosyStandbyLags
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: argosy, instance: "a:1", severity: warning}
+            exp_annotations: {summary: "The standby replica a:1 is 6m 0s behind"}
   - name: ArgosyBrokerGroupFenced
     interval: 1m
     input_series:

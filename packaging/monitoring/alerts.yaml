@@ -252,6 +252,12 @@ groups:
           severity: critical
         annotations:
           summary: "The backup has diverged, is damaged, or has no recent checkpoint"
+      - alert: ArgosyStandbyLags
+        expr: argosy_standby_lag_seconds > 300
+        labels:
+          severity: warning
+        annotations:
+          summary: "The standby replica {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
       - alert: ArgosyBrokerGroupFenced
         expr: max without (instance) (argosy_backup_state) >= 5
         labels:

@@ -24,6 +24,7 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.DoubleSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,7 +77,7 @@ public final class ReplicaRestore implements AutoCloseable {
         } catch (IOException e) {
             throw ServerStartException.badFile("the state of the restore", e);
         }
-        openOps(config, restore, lifecycle);
+        openOps(config, lifecycle);
         try {
             var authenticator = new PeerAuthenticator(context.credentials, context.random, context.nanoClock);
             lifecycle.add("admin", new RestoreListener(config.listen().admin().resolve(), replica, authenticator));
@@ -105,18 +106,18 @@ public final class ReplicaRestore implements AutoCloseable {
         }
     }
 
-    private void openOps(BrokerConfig config, RestoreConfig restore, ComponentLifecycle lifecycle) {
+    private void openOps(BrokerConfig config, ComponentLifecycle lifecycle) {
         ServerMetrics metrics = lifecycle.add("metrics", new ServerMetrics("broker", ServerVersion.current()));
-        if (restore.to().isEmpty()) {
-            metrics.gauge(
-                    "argosy.standby.lag.seconds",
-                    "Age of the last log entry that this standby replica has replayed",
-                    () -> replica.info().getLagMillis() / 1000.0);
-        }
+        registerLag(metrics, () -> replica.info().getLagMillis() / 1000.0);
         ReadinessChecks readiness = new ReadinessChecks();
         readiness.check("restore", () -> Optional.of(replica.whyNotServing()));
         readiness.open();
         lifecycle.add("ops", MetricsAndHealthServer.start(config.listen().ops(), metrics, readiness));
+    }
+
+    /** Registers the lag of a standby. An ordinary broker reports 0, so the series continues after a promotion. */
+    static void registerLag(ServerMetrics metrics, DoubleSupplier seconds) {
+        metrics.gauge("argosy.standby.lag.seconds", "Age of the last log entry that a standby has replayed", seconds);
     }
 
     public RestoringReplica replica() {

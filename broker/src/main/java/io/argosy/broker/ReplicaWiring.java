@@ -95,6 +95,7 @@ final class ReplicaWiring {
         ground.clientTls.describeTo(metrics::gauge, ground.clock);
         ground.credentials.describeTo(metrics::gauge);
         metrics.workingMemory(workingMemory);
+        ReplicaRestore.registerLag(serverMetrics, () -> 0);
         readiness.close("starting: opening the data directory and recovering the log");
         folder = new BrokerDataDirectory(ground, metrics.metered(disk), stops, lifecycle);
         state = ReplicatedState.of(folder.state);

@@ -383,7 +383,8 @@ final class EveryTroubleTest {
 
     @Test
     void eachKindHasAnAlertAndEachAlertAKind() {
-        Set<String> named = new TreeSet<>();
+        // A standby registers with no name server, so 'cluster status' cannot have an issue for it.
+        Set<String> named = new TreeSet<>(Set.of("ArgosyStandbyLags"));
         for (HealthIssueKind kind : HealthIssueKind.values()) {
             assertThat(kind.alerts().isEmpty()).as(kind.name()).isEqualTo(WITHOUT_ALERT.containsKey(kind));
             named.addAll(kind.alerts());

@@ -208,6 +208,10 @@ public final class MetricCatalog {
             gauge(
                     "argosy_backup_broken",
                     "1 if the backup has diverged, failed its daily verification, or has no recent checkpoint"),
+            gauge(
+                    "argosy_standby_lag_seconds",
+                    "Age of the last log entry that a standby replica has replayed, up to a minute if the original"
+                            + " cluster is idle; 0 on other replicas"),
             counter("argosy_backup_gaps_total", "Gaps that the backup of the broker group has ever had"),
             counter(
                     "argosy_backup_errors_total",
