@@ -1,10 +1,8 @@
 package io.argosy.broker;
 
 import io.argosy.archive.Archive;
-import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.ObjectStores;
-import io.argosy.archive.StoreOptions;
 import io.argosy.broker.leader.backup.Archiver;
 import io.argosy.broker.leader.backup.BackupConfig;
 import io.argosy.broker.leader.backup.BackupEnvironment;
@@ -79,19 +77,9 @@ final class BackupWiring implements AutoCloseable {
             String url = backup.url()
                     .orElseThrow(() -> new IOException("replica " + self
                             + " has no backup.url: set it in the configuration of every replica, and restart them"));
-            BackupConfig.S3 s3 = backup.s3();
-            store = Optional.of(ObjectStores.open(
-                    url,
-                    new StoreOptions(
-                            s3.endpoint(),
-                            s3.region(),
-                            s3.pathStyle(),
-                            s3.createOnlyHeader(),
-                            StoreOptions.DEFAULT.requestTimeout())));
+            store = Optional.of(ObjectStores.open(url, backup.storeOptions()));
         }
-        ArchiveKeys keys =
-                backup.keyFile().isPresent() ? ArchiveKeys.load(backup.keyFile().get()) : ArchiveKeys.NONE;
-        return new Archive(store.get(), keys, group);
+        return new Archive(store.get(), backup.loadKeys(), group);
     }
 
     @Override

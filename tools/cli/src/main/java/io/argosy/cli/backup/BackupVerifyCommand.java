@@ -40,13 +40,25 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
     @Option(names = "--read", description = "Also download every object and check its hash")
     private boolean read;
 
+    @Option(
+            names = "--replay",
+            description =
+                    "Also replay the entries between the two newest checkpoints, and compare the queue offsets,"
+                            + " consumer progress and pending messages. Needs space for two checkpoints in the temporary directory")
+    private boolean replay;
+
     @Override
     public Integer call() {
         List<VerifiedBackup> backups = new ArrayList<>();
         try (ObjectStore store = source.open()) {
             ArchiveKeys keys = source.keys();
             for (String group : groupsIn(store)) {
-                backups.add(new VerifiedBackup(group, read, verify(new Archive(store, keys, group), group)));
+                Archive archive = new Archive(store, keys, group);
+                VerificationReport report = verify(archive, group);
+                Optional<ReplayVerification> replayed = replay
+                        ? Optional.of(ReplayVerification.of(archive, note -> common.note(group + ": " + note)))
+                        : Optional.empty();
+                backups.add(new VerifiedBackup(group, read, report, replayed));
             }
         } catch (IOException e) {
             throw CommandFailure.failed(String.valueOf(e.getMessage()));
@@ -56,7 +68,7 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
                         "BackupVerification",
                         backups.stream().map(VerifiedBackup::json).toList(),
                         () -> VerifiedBackup.text(backups));
-        return backups.stream().allMatch(backup -> backup.report().isIntact()) ? CliExitCodes.OK : CliExitCodes.PARTIAL;
+        return backups.stream().allMatch(VerifiedBackup::isIntact) ? CliExitCodes.OK : CliExitCodes.PARTIAL;
     }
 
     private List<String> groupsIn(ObjectStore store) throws IOException {

@@ -105,7 +105,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                         group.name(), promote(admin, ready.get(promoted.size()).address())));
             }
             for (int i = 0; i < groups.size(); i++) {
-                awaitLeader(admin, probe, groups.get(i), promoted.get(i).promotion);
+                awaitLeader(probe, groups.get(i), promoted.get(i).promotion);
             }
             common.output().list("Promotion", promoted, FIELDS);
             promoted.stream()
@@ -120,7 +120,9 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     }
 
     private String consequence(List<RestoringGroup> groups) {
-        String names = groups.stream().map(RestoringGroup::name).collect(Collectors.joining(", "));
+        String names = groups.stream()
+                .map(group -> group.name() + " (" + group.target() + ")")
+                .collect(Collectors.joining(", "));
         return "this ends the replay of broker group " + names + " permanently"
                 + (takeOver
                         ? " and fences the original, which then rejects all clients. Anything that the original stored"
@@ -195,13 +197,18 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     }
 
     /** Waits until the broker group has committed the entry that follows the restored ones. */
-    private static void awaitLeader(AdminClient admin, AdminClient probe, RestoringGroup group, Promotion promotion) {
-        admin.withRetries(() -> group.refreshed(probe).replicas().stream()
+    private void awaitLeader(AdminClient probe, RestoringGroup group, Promotion promotion) {
+        long endNanos = System.nanoTime() + common.timeout().toNanos();
+        while (group.refreshed(probe).replicas().stream()
                 .flatMap(replica -> replica.response().stream())
-                .filter(replica -> replica.getLeaderId() != 0 && replica.getAppliedIndex() > promotion.getEndIndex())
-                .findFirst()
-                .orElseThrow(() -> CommandFailure.noResponse("broker group " + group.name()
+                .noneMatch(
+                        replica -> replica.getLeaderId() != 0 && replica.getAppliedIndex() > promotion.getEndIndex())) {
+            if (System.nanoTime() - endNanos > 0) {
+                throw CommandFailure.unreachable("broker group " + group.name()
                         + " is promoted, but has no leader yet: 'argosy backup status --admin "
-                        + group.replicas().get(0).address() + "' shows its replicas")));
+                        + group.replicas().get(0).address() + "' shows its replicas");
+            }
+            Sleeper.sleep(POLL);
+        }
     }
 }

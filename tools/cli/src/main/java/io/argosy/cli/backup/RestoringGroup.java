@@ -144,6 +144,18 @@ record RestoringGroup(String name, List<Replica> replicas) {
                 .toList();
     }
 
+    /** Describes the time that the broker group is restored to. */
+    String target() {
+        return replicas.stream()
+                .flatMap(replica -> replica.restore().stream())
+                .map(restore ->
+                        restore.hasPromotion() ? restore.getPromotion().getEndMillis() : restore.getTargetMillis())
+                .filter(millis -> millis > 0)
+                .findFirst()
+                .map(millis -> "at " + Instant.ofEpochMilli(millis))
+                .orElse("at the end of the backup");
+    }
+
     /** Returns the first replica that is in one of the states, which are tried in order. */
     Optional<Replica> firstIn(RestoreState... states) {
         return List.of(states).stream()

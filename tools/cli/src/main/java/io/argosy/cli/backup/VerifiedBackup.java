@@ -21,8 +21,10 @@ import java.util.stream.Stream;
  * The result of {@code argosy backup verify} for one broker group, as text and JSON.
  *
  * @param contentsRead whether the objects were downloaded
+ * @param replay the result of the replay, if one was requested
  */
-record VerifiedBackup(String brokerGroup, boolean contentsRead, VerificationReport report) {
+record VerifiedBackup(
+        String brokerGroup, boolean contentsRead, VerificationReport report, Optional<ReplayVerification> replay) {
 
     private record Row(String brokerGroup, JournalHead head, Optional<RestorablePeriod> period) {}
 
@@ -51,12 +53,17 @@ record VerifiedBackup(String brokerGroup, boolean contentsRead, VerificationRepo
         return text.toString();
     }
 
+    boolean isIntact() {
+        return report.isIntact() && replay.filter(ReplayVerification::failed).isEmpty();
+    }
+
     ObjectNode json() {
         ObjectNode json = JsonDocuments.object()
                 .put("brokerGroup", brokerGroup)
-                .put("intact", report.isIntact())
+                .put("intact", isIntact())
                 .put("contentsRead", contentsRead)
                 .put("damagedObjects", report.problemCount());
+        replay.ifPresent(result -> json.put("replay", result.finding()));
         ArrayNode damage = json.putArray("damage");
         for (Problem problem : report.problems()) {
             damage.addObject()
@@ -119,6 +126,7 @@ record VerifiedBackup(String brokerGroup, boolean contentsRead, VerificationRepo
             lines.add("DAMAGED: " + TextFormatting.count(report.problemCount(), "object")
                     + (report.problemCount() > report.problems().size() ? ", not all of which are listed" : ""));
         }
+        replay.ifPresent(result -> lines.add(result.finding()));
         return lines;
     }
 }
