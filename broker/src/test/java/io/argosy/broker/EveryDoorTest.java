@@ -13,6 +13,7 @@ import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
@@ -110,6 +111,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -195,6 +197,7 @@ class EveryDoorTest {
     private Path folder;
 
     private final List<ManagedChannel> channels = new ArrayList<>();
+    private final List<ReplicaRestore> standbys = new ArrayList<>();
     private LocalCluster cluster;
 
     @BeforeEach
@@ -226,6 +229,7 @@ class EveryDoorTest {
     @AfterEach
     void stop() {
         channels.forEach(ManagedChannel::shutdownNow);
+        standbys.forEach(ReplicaRestore::close);
         cluster.close();
     }
 
@@ -717,6 +721,22 @@ class EveryDoorTest {
         }
     }
 
+    /** Starts a replica that waits for a backup, and returns its admin address. */
+    private HostPort startStandby() {
+        ReplicaAddresses addresses = LocalCluster.freeAddresses();
+        Path directory = folder.resolve("standby-" + standbys.size());
+        BrokerConfig config = BrokerConfig.local(
+                1,
+                new TreeMap<>(Map.of(1, addresses)),
+                new HostPort("127.0.0.1", 0),
+                directory,
+                cluster.secretFile,
+                List.of());
+        standbys.add(
+                ReplicaRestore.start(config, new RestoreConfig("file:" + folder, Optional.empty(), Optional.empty())));
+        return addresses.admin();
+    }
+
     /** What no client may call is behind the cluster secret, also for a superuser. */
     private List<String> onGuardedPorts(ServiceDescriptor service, MethodDescriptor<?, ?> method) {
         HostPort port;
@@ -726,6 +746,7 @@ class EveryDoorTest {
                 port = cluster.config(1).listen().peer();
             case "argosy.v1.Registration", "argosy.v1.Routes" ->
                 port = cluster.namesrv().registrationAddress();
+            case "argosy.v1.Standby" -> port = startStandby();
             case "argosy.v1.Classic" -> {
                 // Servers call it within themselves; it is on no port.
                 String answer = answer(

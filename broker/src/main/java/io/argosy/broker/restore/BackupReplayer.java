@@ -283,9 +283,10 @@ final class BackupReplayer implements Closeable {
                 .filter(timeline -> !timeline.head().periods().isEmpty())
                 .max(Comparator.comparingLong(timeline -> timeline.head().createdMillis()));
         if (earlier.isPresent()) {
-            throw new ArchiveException("the current timeline of the backup has no checkpoint yet. An earlier one ends at "
-                    + earlier.get().head().last().time() + ": to restore it, set restore.timeline to "
-                    + earlier.get().id());
+            throw new ArchiveException(
+                    "the current timeline of the backup has no checkpoint yet. An earlier one ends at "
+                            + earlier.get().head().last().time() + ": to restore it, set restore.timeline to "
+                            + earlier.get().id());
         }
     }
 

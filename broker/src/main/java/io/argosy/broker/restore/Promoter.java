@@ -72,11 +72,11 @@ record Promoter(
             // The others pause before this replica reads the end of the backup, so none of them is past that end.
             List<SyncStandbyResponse> paused = agreement.members(peers.ask(true));
             try {
-            Progress progress = replayer.catchUp();
-            requireReplayed(progress, takeOver);
-            agreement.accept(propose(takeOver, progress, paused)
-                    .setReplacedGroupUuid(replaced)
-                    .build());
+                Progress progress = replayer.catchUp();
+                requireReplayed(progress, takeOver);
+                agreement.accept(propose(takeOver, progress, paused)
+                        .setReplacedGroupUuid(replaced)
+                        .build());
             } finally {
                 replayer.resume();
             }

@@ -1,0 +1,91 @@
+package io.argosy.cli.backup;
+
+import static io.argosy.cli.backup.StoredMessages.betweenRequests;
+import static io.argosy.cli.backup.StoredMessages.read;
+import static io.argosy.cli.backup.StoredMessages.send;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
+import io.argosy.cli.backup.StoredMessages.Place;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Producer;
+import io.argosy.embedded.DevCluster;
+import io.argosy.embedded.PortBlockReservation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The restore behind {@code argosy dev --restore-to}. */
+@EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+class DevRestoreTest {
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void aRestoreUndoesLaterSendsAndCanItselfBeUndone() throws IOException {
+        Map<Place, String> early;
+        Map<Place, String> all;
+        Instant first;
+        Instant second;
+        try (DevCluster cluster = TestClusters.start(folder);
+                ArgosyClient client = TestClusters.client(cluster.endpoints());
+                Producer producer = client.producer().build()) {
+            assertThat(Run.at(cluster, "backup", "enable").code()).isZero();
+            await().until(() -> backup(cluster).hasNonNull("restorableFrom"));
+            early = send(producer, "orders", "early-", 5);
+            first = betweenRequests();
+            all = new HashMap<>(early);
+            all.putAll(send(producer, "orders", "late-", 5));
+            second = betweenRequests();
+            send(producer, "orders", "last-", 1);
+            awaitArchivedAfter(cluster, second);
+            assertThatThrownBy(() -> restore(first)).hasMessageContaining("is running");
+        }
+
+        assertThatThrownBy(() -> restore(first.minus(Duration.ofHours(1))))
+                .hasMessageContainingAll("nearest later restorable time", "unchanged");
+        restore(first);
+        try (DevCluster cluster = TestClusters.start(folder);
+                ArgosyClient client = TestClusters.client(cluster.endpoints())) {
+            assertThat(read(client, "orders")).isEqualTo(early);
+            awaitArchivedAfter(cluster, second);
+        }
+
+        restore(second);
+        try (DevCluster cluster = TestClusters.start(folder);
+                ArgosyClient client = TestClusters.client(cluster.endpoints())) {
+            assertThat(read(client, "orders")).isEqualTo(all);
+        }
+    }
+
+    private void restore(Instant time) {
+        try (PortBlockReservation ports = PortBlockReservation.take(1)) {
+            DevCluster.restore(folder, ports.ports(), time, line -> {});
+        }
+    }
+
+    private static void awaitArchivedAfter(DevCluster cluster, Instant time) {
+        await().until(() -> {
+            JsonNode until = backup(cluster).path("archivedUntil");
+            return until.isTextual() && Instant.parse(until.asText()).isAfter(time);
+        });
+    }
+
+    private static JsonNode backup(DevCluster cluster) throws IOException {
+        return Run.at(cluster, "backup", "status", "-o", "json")
+                .json()
+                .get("items")
+                .get(0);
+    }
+}

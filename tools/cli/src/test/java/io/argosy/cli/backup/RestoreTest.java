@@ -1,0 +1,274 @@
+package io.argosy.cli.backup;
+
+import static io.argosy.cli.backup.Site.g1;
+import static io.argosy.cli.backup.StoredMessages.betweenRequests;
+import static io.argosy.cli.backup.StoredMessages.body;
+import static io.argosy.cli.backup.StoredMessages.message;
+import static io.argosy.cli.backup.StoredMessages.read;
+import static io.argosy.cli.backup.StoredMessages.send;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.broker.Broker;
+import io.argosy.cli.Run;
+import io.argosy.cli.backup.StoredMessages.Place;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Compression;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.client.Transaction;
+import io.argosy.client.TransactionDecision;
+import io.argosy.raft.node.FatalErrorHandler;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Restores a broker group to a time, with the commands that an operator uses. */
+class RestoreTest {
+
+    private static final Duration LONG = Duration.ofHours(1);
+
+    @TempDir
+    private Path root;
+
+    @Test
+    void everythingIsFromTheRestoredInstantAndClientsThatSurviveCannotTouchOtherMessages() throws Exception {
+        try (Site site = new Site(root, "site", 1);
+                ArgosyClient client = site.create().client();
+                Producer producer = transactionalProducer(site, client);
+                SimpleConsumer billing =
+                        client.simpleConsumer("billing").subscribe("orders").build();
+                PullConsumer audit = client.pullConsumer("audit").build()) {
+            QueueRef queue = client.queues("orders").get(0);
+            site.succeed("user", "create", "revoked");
+            Map<Place, String> orders = send(producer, "orders", "kept-", 6);
+            billing.ack(receive(billing, 3));
+            ReceivedMessage inFlight = receive(billing, 1).get(0);
+            audit.assign(queue, 0);
+            poll(audit, 6);
+            audit.commit();
+            String keptDelay = delay(producer, "kept-delay");
+            Transaction open =
+                    producer.sendInTransaction(message("payments", "kept-open").build());
+            Instant time = betweenRequests();
+
+            send(producer, "orders", "lost-", 4);
+            billing.ack(inFlight);
+            ReceivedMessage lostHandle = receive(billing, 6).get(5);
+            poll(audit, 4);
+            String lostDelay = delay(producer, "lost-delay");
+            Transaction lost =
+                    producer.sendInTransaction(message("payments", "lost-open").build());
+            assertThat(producer.recall("reminders", keptDelay)).isTrue();
+            site.succeed("user", "delete", "revoked", "--yes");
+            site.awaitArchived();
+            site.wipeAll();
+
+            site.restoreAll(Optional.of(time)).promote("--take-over");
+
+            assertThat(read(client, "orders")).isEqualTo(orders);
+            assertThat(site.succeed("user", "list").out()).doesNotContain("revoked");
+            assertThat(site.succeed("timer", "list", "-o", "json").json().get("items"))
+                    .extracting(timer -> timer.get("recallHandle").asText())
+                    .containsExactly(keptDelay);
+            assertThat(site.succeed("txn", "list", "-o", "json").json().get("items"))
+                    .hasSize(1);
+            assertThat(audit.committed(queue)).hasValue(6);
+
+            assertThat(send(producer, "orders", "new-", 5)).containsEntry(new Place(queue, 9), "new-3");
+            assertThatThrownBy(() -> billing.ack(lostHandle)).isInstanceOf(ArgosyException.Refused.class);
+            assertThat(receive(billing, 8))
+                    .allMatch(redelivered -> redelivered.deliveryAttempt() == 1)
+                    .extracting(StoredMessages::body)
+                    .containsExactlyInAnyOrder(
+                            "kept-3", "kept-4", "kept-5", "new-0", "new-1", "new-2", "new-3", "new-4");
+            assertThat(poll(audit, 5)).containsExactly("new-0", "new-1", "new-2", "new-3", "new-4");
+
+            String newDelay = delay(producer, "new-delay");
+            Transaction fresh =
+                    producer.sendInTransaction(message("payments", "new-open").build());
+            assertThat(producer.recall("reminders", lostDelay)).isFalse();
+            assertThatThrownBy(lost::commit).isInstanceOf(ArgosyException.Refused.class);
+            assertThat(producer.recall("reminders", newDelay)).isTrue();
+            open.commit();
+            fresh.commit();
+            assertThat(read(client, "payments").values()).containsExactlyInAnyOrder("kept-open", "new-open");
+        }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+    void historyMatchesAtEachTimeAfterFailoversAndTrims() throws Exception {
+        try (Site site = new Site(root, "site", 1)) {
+            List<Instant> times = new ArrayList<>();
+            List<Map<Place, String>> histories = new ArrayList<>();
+            try (ArgosyClient client = site.create().client();
+                    Producer producer =
+                            client.producer().compression(Compression.NONE).build()) {
+                site.succeed("topic", "create", "orders", "--queues", "4");
+                Map<Place, String> sent = new HashMap<>();
+                for (int round = 0; round < 3; round++) {
+                    String prefix = round + "-";
+                    var load = CompletableFuture.supplyAsync(() -> send(producer, "orders", prefix, 200, 50_000));
+                    Site.Id leader = site.leader();
+                    site.stop(leader);
+                    sent.putAll(load.join());
+                    site.start(leader);
+                    site.awaitReady();
+                    times.add(betweenRequests());
+                    histories.add(new HashMap<>(sent));
+                    sent.putAll(send(producer, "orders", "after-" + prefix, 1));
+                    site.awaitArchived();
+                }
+                assertThat(read(client, "orders")).as("the log was trimmed").hasSizeLessThan(sent.size());
+            }
+            site.wipeAll();
+            Run verified = Run.of("backup", "verify", "--from", "file:" + site.backup(), "--replay");
+            assertThat(verified.out()).as(verified.err()).contains("matches the checkpoint");
+            assertThat(verified.code()).isZero();
+
+            // The operator changes the time before the promotion: first to a later one, then to an earlier one.
+            site.restoreAll(Optional.of(times.get(1))).awaitRestores("ready");
+            site.stopAll();
+            site.restoreAll(Optional.of(times.get(2))).awaitRestores("ready");
+            site.stopAll();
+            for (int round : new int[] {0, 2, 1}) {
+                site.restoreAll(Optional.of(times.get(round))).promote("--copy");
+                try (ArgosyClient client = site.client()) {
+                    assertIsTailOf(read(client, "orders"), histories.get(round));
+                }
+                assertThat(site.backups().get(0).get("state").asText()).isEqualTo("off");
+                site.wipeAll();
+            }
+        }
+    }
+
+    /** Retention by size has deleted the oldest messages, so each queue must have an unbroken end of the history. */
+    private static void assertIsTailOf(Map<Place, String> restored, Map<Place, String> history) {
+        assertThat(restored).hasSizeGreaterThan(100);
+        assertThat(history).containsAllEntriesOf(restored);
+        assertThat(restored.keySet())
+                .map(place -> new Place(place.queue(), place.offset() + 1))
+                .allMatch(next -> restored.containsKey(next) == history.containsKey(next));
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+    void aWrongTimeADamagedObjectAndMissingReplicasStopTheRestoreAndAreNamed() throws Exception {
+        try (Site site = new Site(root, "site", 1)) {
+            Instant time;
+            Map<Place, String> orders;
+            try (ArgosyClient client = site.create().client();
+                    Producer producer = client.producer().build()) {
+                orders = send(producer, "orders", "kept-", 20);
+                time = betweenRequests();
+                send(producer, "orders", "lost-", 1);
+                site.awaitArchived();
+            }
+            site.wipeAll();
+
+            site.restore(g1(1), Optional.of(time));
+            site.start(g1(2));
+            await().untilAsserted(() -> assertThat(
+                            site.restores().get(0).get("problem").asText())
+                    .contains("replica 2", "runs without restore.from", "replica 3", "does not respond"));
+            assertThat(site.run("raft", "bootstrap", "--admin", site.admins()).err())
+                    .contains("is being restored");
+            site.stopAll();
+
+            site.restoreAll(Optional.of(time.minus(LONG))).awaitRestores("failed");
+            assertRejected(site.tryPromote("--copy"), "before its oldest checkpoint", "nearest later restorable time");
+            site.stopAll();
+            assertThatThrownBy(() -> Broker.start(site.config(g1(1)), FatalErrorHandler.HALT))
+                    .hasMessageContaining("unfinished restore");
+
+            Path chunk = firstChunk(site);
+            byte[] intact = Files.readAllBytes(chunk);
+            byte[] damaged = intact.clone();
+            damaged[damaged.length / 2] ^= 1;
+            Files.write(chunk, damaged);
+            site.restoreAll(Optional.of(time)).awaitRestores("failed");
+            assertRejected(site.tryPromote("--copy"), String.valueOf(chunk.getFileName()));
+
+            Files.write(chunk, intact);
+            site.awaitRestores("ready");
+            site.stop(g1(2));
+            site.stop(g1(3));
+            assertRejected(site.tryPromote("--copy"), "needs 2 of 3 replicas");
+
+            site.restore(g1(3), Optional.of(time));
+            site.awaitRestores("ready");
+            String promoted = site.promote("--copy").out();
+            assertThat(site.promote("--copy").out()).as("a repeated promotion").isEqualTo(promoted);
+            assertRejected(site.tryPromote("--take-over"), "already promoted with --copy");
+            try (ArgosyClient client = site.client()) {
+                assertThat(read(client, "orders")).isEqualTo(orders);
+            }
+        }
+    }
+
+    private static Path firstChunk(Site site) throws IOException {
+        try (Stream<Path> files = Files.walk(site.backup())) {
+            return files.filter(file ->
+                            Files.isRegularFile(file) && file.resolveSibling("").endsWith("log"))
+                    .sorted()
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
+
+    static void assertRejected(Run run, String... reasons) {
+        assertThat(run.err()).contains(reasons);
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+    }
+
+    private static Producer transactionalProducer(Site site, ArgosyClient client) {
+        Stream.of("orders", "reminders", "payments")
+                .forEach(topic -> site.succeed("topic", "create", topic, "--queues", "1"));
+        return client.producer()
+                .transactionChecker(half -> TransactionDecision.UNKNOWN, "payments")
+                .build();
+    }
+
+    private static String delay(Producer producer, String body) {
+        return producer.send(message("reminders", body).deliverAfter(LONG).build())
+                .recallHandle()
+                .orElseThrow();
+    }
+
+    private static List<ReceivedMessage> receive(SimpleConsumer consumer, int count) {
+        List<ReceivedMessage> received = new ArrayList<>();
+        await().until(() -> {
+            received.addAll(consumer.receive(count - received.size(), LONG));
+            return received.size() == count;
+        });
+        return received;
+    }
+
+    private static List<String> poll(PullConsumer consumer, int count) {
+        List<String> bodies = new ArrayList<>();
+        await().until(() -> {
+            consumer.poll(Duration.ofSeconds(1)).forEach(message -> bodies.add(body(message)));
+            return bodies.size() >= count;
+        });
+        return bodies;
+    }
+}

@@ -1,0 +1,281 @@
+package io.argosy.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.RestoringBroker;
+import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.broker.restore.RestoreConfig;
+import io.argosy.cli.LoneNamesrv;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
+import io.argosy.client.ArgosyClient;
+import io.argosy.embedded.DevPorts;
+import io.argosy.embedded.PortBlockReservation;
+import io.argosy.namesrv.Namesrv;
+import io.argosy.raft.RaftConfig;
+import io.argosy.server.config.HostPort;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A name server and broker groups in this JVM that write to, or are restored from, a backup directory. Broker group g1
+ * has three replicas, and g2, if there is one, has a single replica.
+ */
+final class Site implements AutoCloseable {
+
+    record Id(String group, int replica) {}
+
+    static Id g1(int replica) {
+        return new Id("g1", replica);
+    }
+
+    private final Path backup;
+    private final Path secret;
+    private final PortBlockReservation ports;
+    private final Namesrv namesrv;
+    private final Map<Id, BrokerConfig> configs = new LinkedHashMap<>();
+    private final Map<Id, Broker> brokers = new LinkedHashMap<>();
+    private final Map<Id, RestoringBroker<Broker>> restoring = new LinkedHashMap<>();
+    private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+
+    /** Starts the name server. Sites with the same root directory share the cluster secret and the backup. */
+    Site(Path root, String name, int groups) throws Exception {
+        backup = Files.createDirectories(root.resolve("backup"));
+        secret = Files.exists(root.resolve("cluster.secret"))
+                ? root.resolve("cluster.secret")
+                : LoneNamesrv.secret(root);
+        ports = PortBlockReservation.take(groups);
+        namesrv = LoneNamesrv.start(ports.ports(), secret);
+        for (int group = 1; group <= groups; group++) {
+            DevPorts own = ports.ports().ofGroup(group);
+            for (int replica : own.addresses().keySet()) {
+                Id id = new Id("g" + group, replica);
+                configs.put(id, config(id, own, root.resolve(name).resolve(id.group + "-" + replica)));
+            }
+        }
+    }
+
+    private BrokerConfig config(Id id, DevPorts own, Path directory) {
+        HostPort ops = new HostPort("127.0.0.1", own.replicas().get(id.replica - 1) + 3);
+        return BrokerConfig.local(
+                        id.replica, own.addresses(), ops, directory, secret, List.of(namesrv.registrationAddress()))
+                .withGroup(id.group)
+                .withBackup(
+                        BackupConfig.toDirectory(backup).withIntervals(Duration.ofMillis(100), Duration.ofSeconds(2)))
+                .withRaft(new BrokerConfig.Raft(
+                        RaftConfig.ElectionTiming.relaxed(own.addresses().size()),
+                        RaftConfig.ReplicationLimits.DEFAULT,
+                        new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 24 << 20)));
+    }
+
+    BrokerConfig config(Id id) {
+        return Optional.ofNullable(configs.get(id)).orElseThrow();
+    }
+
+    List<Id> ids() {
+        return List.copyOf(configs.keySet());
+    }
+
+    Path backup() {
+        return backup;
+    }
+
+    /** Creates new broker groups, enables their backup, and waits until it can be restored. */
+    Site create() {
+        ids().forEach(this::start);
+        ids().stream()
+                .filter(id -> id.replica == 1)
+                .forEach(id -> await().ignoreExceptionsInstanceOf(CompletionException.class)
+                        .until(() -> broker(id).node().bootstrap().join() != null));
+        awaitReady();
+        succeed("backup", "enable");
+        await().untilAsserted(() -> assertThat(backups()).allMatch(row -> row.hasNonNull("restorableFrom")));
+        return this;
+    }
+
+    /** Starts a replica without the restore keys. */
+    void start(Id id) {
+        brokers.put(id, Broker.start(config(id), (code, cause) -> failures.add(cause)));
+    }
+
+    /** Starts a replica with the restore keys; without a time, as a standby. */
+    void restore(Id id, Optional<Instant> to) {
+        var restore = new RestoreConfig(config(id).backup().url().orElseThrow(), to, Optional.empty());
+        restoring.put(id, RestoringBroker.start(config(id), restore, (code, cause) -> failures.add(cause)));
+    }
+
+    Site restoreAll(Optional<Instant> to) {
+        ids().forEach(id -> restore(id, to));
+        return this;
+    }
+
+    Optional<Broker> running(Id id) {
+        return Optional.ofNullable(brokers.get(id))
+                .or(() -> Optional.ofNullable(restoring.get(id)).flatMap(RestoringBroker::broker));
+    }
+
+    Broker broker(Id id) {
+        return running(id).orElseThrow();
+    }
+
+    Id leader() {
+        return await().until(
+                        () -> ids().stream()
+                                .filter(id -> id.group.equals("g1"))
+                                .filter(id -> running(id)
+                                        .filter(each -> each.node().status().leading())
+                                        .isPresent())
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    /** Stops a broker like a crash, or a replica that is still being restored like a shutdown. */
+    void stop(Id id) {
+        running(id).ifPresent(Broker::kill);
+        brokers.remove(id);
+        Optional.ofNullable(restoring.remove(id)).ifPresent(RestoringBroker::close);
+    }
+
+    void stopAll() {
+        ids().forEach(this::stop);
+    }
+
+    /** Stops a replica and deletes its data directory. */
+    void wipe(Id id) {
+        stop(id);
+        try (Stream<Path> files = Files.walk(config(id).dataFolder())) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void wipeAll() {
+        stopAll();
+        ids().forEach(this::wipe);
+    }
+
+    /** Waits until all started replicas run as brokers, and clients can use them. */
+    void awaitReady() {
+        await().until(() ->
+                restoring.keySet().stream().allMatch(id -> running(id).isPresent()));
+        ids().stream()
+                .filter(id -> running(id).isPresent())
+                .collect(Collectors.groupingBy(Id::group, Collectors.mapping(this::broker, Collectors.toList())))
+                .values()
+                .forEach(group -> TestClusters.awaitReady(group, namesrv));
+    }
+
+    /** Waits until the backup has everything that is committed now. */
+    void awaitArchived() throws IOException {
+        for (JsonNode row : backups()) {
+            String group = row.get("brokerGroup").asText();
+            long commitIndex = ids().stream()
+                    .filter(id -> id.group.equals(group))
+                    .flatMap(id -> running(id).stream())
+                    .mapToLong(broker -> broker.node().status().commitIndex())
+                    .max()
+                    .orElseThrow();
+            await().untilAsserted(() -> assertThat(backups())
+                    .anyMatch(now -> now.get("brokerGroup").asText().equals(group)
+                            && now.get("archivedIndex").asLong() >= commitIndex));
+        }
+    }
+
+    /** Returns the rows of {@code backup status}. */
+    JsonNode backups() throws IOException {
+        return run("backup", "status", "-o", "json").json().get("items");
+    }
+
+    /** Returns the rows of {@code backup status --admin}. */
+    JsonNode restores() throws IOException {
+        return run("backup", "status", "--admin", admins(), "-o", "json").json().get("items");
+    }
+
+    /** Waits until all started replicas report the state of a restore, and returns their rows. */
+    List<JsonNode> awaitRestores(String state) {
+        List<JsonNode> rows = new ArrayList<>();
+        await().untilAsserted(() -> {
+            rows.clear();
+            restores().forEach(rows::add);
+            rows.removeIf(row -> row.get("state").asText().equals("unreachable"));
+            assertThat(rows)
+                    .hasSize(restoring.size())
+                    .allMatch(row -> row.get("state").asText().equals(state));
+        });
+        return rows;
+    }
+
+    /** Returns the admin address of one started replica of each broker group. */
+    String admins() {
+        Map<String, String> first = new LinkedHashMap<>();
+        ids().stream()
+                .filter(id -> restoring.containsKey(id) || brokers.containsKey(id))
+                .forEach(id ->
+                        first.putIfAbsent(id.group, config(id).listen().admin().toString()));
+        return String.join(",", first.values());
+    }
+
+    Run tryPromote(String mode) {
+        return run("backup", "promote", "--admin", admins(), mode, "--yes");
+    }
+
+    /** Promotes all broker groups, and waits until clients can use them. */
+    Run promote(String mode) {
+        Run promoted = tryPromote(mode);
+        assertThat(promoted.code()).as(promoted.err()).isZero();
+        awaitReady();
+        return promoted;
+    }
+
+    Run run(String... words) {
+        return Run.of(Stream.concat(
+                        Stream.of(words),
+                        Stream.of("--endpoints", endpoints(), "--secret-file", secret.toString(), "--timeout", "60s"))
+                .toArray(String[]::new));
+    }
+
+    Run succeed(String... words) {
+        Run run = run(words);
+        assertThat(run.code()).as(run.err()).isZero();
+        return run;
+    }
+
+    String endpoints() {
+        return namesrv.clientAddress().toString();
+    }
+
+    ArgosyClient client() {
+        return TestClusters.client(endpoints());
+    }
+
+    @Override
+    public void close() {
+        List<Throwable> whileRunning = List.copyOf(failures);
+        stopAll();
+        namesrv.close();
+        ports.close();
+        assertThat(whileRunning).as("fatal errors of replicas").isEmpty();
+    }
+}

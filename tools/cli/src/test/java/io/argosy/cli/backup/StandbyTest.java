@@ -1,0 +1,278 @@
+package io.argosy.cli.backup;
+
+import static io.argosy.cli.backup.RestoreTest.assertRejected;
+import static io.argosy.cli.backup.Site.g1;
+import static io.argosy.cli.backup.StoredMessages.message;
+import static io.argosy.cli.backup.StoredMessages.read;
+import static io.argosy.cli.backup.StoredMessages.send;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.cli.backup.StoredMessages.Place;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Compression;
+import io.argosy.client.Producer;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Follows a backup with a standby site, and promotes it. */
+@EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+class StandbyTest {
+
+    private static final Optional<Instant> NEWEST = Optional.empty();
+
+    @TempDir
+    private Path root;
+
+    @Test
+    void aHandOverOfTwoBrokerGroupsUnderLoadLosesNothing() throws Exception {
+        try (Site primary = new Site(root, "primary", 2);
+                Site standby = new Site(root, "standby", 2)) {
+            primary.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            standby.restoreAll(NEWEST).awaitRestores("following");
+            assertThat(get(standby, "/metrics").body()).contains("argosy_standby_lag_seconds");
+            assertThat(get(standby, "/readyz")).satisfies(response -> {
+                assertThat(response.statusCode()).isEqualTo(503);
+                assertThat(response.body()).contains("a standby of file:");
+            });
+            Map<Place, String> acknowledged = new ConcurrentHashMap<>();
+            try (ArgosyClient client = primary.client();
+                    Producer producer = client.producer()
+                            .deliveryTimeout(Duration.ofSeconds(5))
+                            .build()) {
+                var load = CompletableFuture.runAsync(() -> {
+                    for (int i = 0; ; i++) {
+                        acknowledged.putAll(send(producer, "orders", i + "-", 1));
+                    }
+                });
+                await().until(() -> acknowledged.keySet().stream()
+                                .map(place -> place.queue().group())
+                                .distinct()
+                                .count()
+                        == 2);
+
+                primary.succeed("backup", "hand-over", "--yes");
+                standby.promote("--take-over");
+
+                assertThatThrownBy(load::join).hasCauseInstanceOf(ArgosyException.class);
+            }
+            try (ArgosyClient client = standby.client();
+                    Producer producer = client.producer().build()) {
+                assertThat(read(client, "orders")).containsAllEntriesOf(acknowledged);
+                assertThat(send(producer, "orders", "new-", 10))
+                        .doesNotContainKeys(acknowledged.keySet().toArray(Place[]::new));
+            }
+        }
+    }
+
+    @Test
+    void aTakeOverFencesTheRunningPrimaryAndAnotherStandbyFollowsTheNewTimeline() throws Exception {
+        try (Site primary = new Site(root, "primary", 1);
+                Site first = new Site(root, "first", 1);
+                Site second = new Site(root, "second", 1)) {
+            Map<Place, String> expected;
+            try (ArgosyClient client = primary.create().client();
+                    Producer producer = client.producer()
+                            .deliveryTimeout(Duration.ofSeconds(5))
+                            .build()) {
+                expected = send(producer, "orders", "kept-", 10);
+                Instant time = StoredMessages.betweenRequests();
+                send(producer, "orders", "undone-", 10);
+                primary.awaitArchived();
+                second.restoreAll(NEWEST).awaitRestores("following");
+
+                first.restoreAll(Optional.of(time)).promote("--take-over");
+
+                await().untilAsserted(() -> assertThatThrownBy(
+                                () -> producer.send(message("orders", "late").build()))
+                        .isInstanceOf(ArgosyException.class));
+                assertThat(primary.backups().get(0).get("state").asText()).isEqualTo("taken-over");
+            }
+            primary.stopAll();
+            Instant beforeLast;
+            try (ArgosyClient client = first.client();
+                    Producer producer = client.producer().build()) {
+                beforeLast = StoredMessages.betweenRequests();
+                expected.putAll(send(producer, "orders", "new-", 3));
+                first.awaitArchived();
+            }
+            first.stopAll();
+
+            awaitReplayedAfter(second, beforeLast);
+            second.promote("--take-over");
+
+            try (ArgosyClient client = second.client()) {
+                assertThat(read(client, "orders")).isEqualTo(expected);
+            }
+        }
+    }
+
+    @Test
+    void replicasThatMissThePromotionOrLoseTheirDisksJoinLater() throws Exception {
+        try (Site primary = new Site(root, "primary", 1);
+                Site standby = new Site(root, "standby", 1);
+                ArgosyClient client = primary.create().client();
+                Producer producer = client.producer().build()) {
+            standby.restoreAll(NEWEST).awaitRestores("following");
+            standby.wipe(g1(1));
+            standby.restore(g1(1), NEWEST);
+            Map<Place, String> expected = send(producer, "orders", "kept-", 10);
+            primary.awaitArchived();
+            standby.awaitRestores("following");
+            standby.stop(g1(3));
+            standby.promote("--copy");
+
+            // Replica 3 returns while the others are down, and follows the primary past the end of the copy.
+            standby.stopAll();
+            Instant promoted = StoredMessages.betweenRequests();
+            send(producer, "orders", "only-in-primary-", 10);
+            standby.restore(g1(3), NEWEST);
+            awaitReplayedAfter(standby, promoted);
+            standby.restore(g1(1), NEWEST);
+            standby.restore(g1(2), NEWEST);
+            standby.awaitReady();
+            standby.succeed("raft", "transfer", "--to", "3");
+            try (ArgosyClient reader = standby.client()) {
+                assertThat(read(reader, "orders")).isEqualTo(expected);
+            }
+
+            // With the restore keys still in place, a new disk waits to be added like any other.
+            standby.wipe(g1(2));
+            standby.restore(g1(2), NEWEST);
+            await().until(() -> standby.running(g1(2)).isPresent());
+            assertThat(standby.broker(g1(2)).node().status().lastIndex()).isZero();
+        }
+    }
+
+    @Test
+    void aCopyIsPromotedFromTheLongestReplicaWhileTheStoreIsUnreachable() throws Exception {
+        try (Site primary = new Site(root, "primary", 1);
+                Site standby = new Site(root, "standby", 1)) {
+            Map<Place, String> expected;
+            try (ArgosyClient client = primary.create().client();
+                    Producer producer = client.producer().build()) {
+                standby.restoreAll(NEWEST).awaitRestores("following");
+                standby.stop(g1(1));
+                standby.stop(g1(2));
+                expected = send(producer, "orders", "kept-", 10);
+                Instant sent = StoredMessages.betweenRequests();
+                send(producer, "other", "later-", 1);
+                awaitReplayedAfter(standby, sent);
+            }
+            primary.stopAll();
+            standby.stopAll();
+            Files.move(primary.backup(), root.resolve("unmounted"));
+            Files.createDirectory(primary.backup());
+            standby.restoreAll(NEWEST).awaitRestores("failed");
+
+            assertRejected(standby.tryPromote("--take-over"), "--copy promotes what was replayed");
+            assertThat(standby.promote("--copy").err()).contains("may lack newer entries");
+
+            try (ArgosyClient client = standby.client()) {
+                assertThat(read(client, "orders")).isEqualTo(expected);
+            }
+        }
+    }
+
+    @Test
+    void aStandbyContinuesAfterAGapAndATimeInTheGapIsRejected() throws Exception {
+        try (Site primary = new Site(root, "primary", 1);
+                Site standby = new Site(root, "standby", 1);
+                ArgosyClient client = primary.create().client();
+                Producer producer =
+                        client.producer().compression(Compression.NONE).build()) {
+            standby.restoreAll(NEWEST).awaitRestores("following");
+            Path unmounted = Files.move(primary.backup(), root.resolve("unmounted"));
+            Files.createFile(primary.backup());
+            send(producer, "orders", "first-", 10, 100_000);
+            Instant inGap = StoredMessages.betweenRequests();
+            await().until(() -> !send(producer, "orders", "more-", 30, 100_000).isEmpty()
+                    && !primary.backups().get(0).get("gaps").isEmpty());
+            Files.delete(primary.backup());
+            Files.move(unmounted, primary.backup());
+            Instant afterGap = StoredMessages.betweenRequests();
+            Map<Place, String> last = send(producer, "orders", "last-", 5);
+            primary.awaitArchived();
+
+            awaitReplayedAfter(standby, afterGap);
+            standby.promote("--copy");
+
+            try (ArgosyClient reader = standby.client()) {
+                assertThat(read(reader, "orders")).containsAllEntriesOf(last);
+            }
+            standby.wipeAll();
+            standby.restoreAll(Optional.of(inGap)).awaitRestores("failed");
+            assertRejected(standby.tryPromote("--copy"), "in a gap", "nearest earlier", "nearest later");
+        }
+    }
+
+    @Test
+    void aClonedBrokerGroupIsDetectedAndNeverMixedIntoTheBackup() throws Exception {
+        try (Site original = new Site(root, "original", 1);
+                Site clone = new Site(root, "clone", 1)) {
+            Map<Place, String> expected = new HashMap<>();
+            original.create().stopAll();
+            copy(root.resolve("original"), root.resolve("clone"));
+            original.ids().forEach(original::start);
+            original.awaitReady();
+            try (ArgosyClient client = original.client();
+                    Producer producer = client.producer().build()) {
+                expected.putAll(send(producer, "orders", "original-", 10));
+                original.awaitArchived();
+            }
+
+            clone.ids().forEach(clone::start);
+            clone.awaitReady();
+            try (ArgosyClient client = clone.client();
+                    Producer producer = client.producer().build()) {
+                send(producer, "orders", "clone-", 40);
+            }
+
+            await().untilAsserted(() ->
+                    assertThat(clone.backups().get(0).get("state").asText()).isEqualTo("diverged"));
+            original.stopAll();
+            clone.wipeAll();
+            clone.restoreAll(NEWEST).promote("--copy");
+            try (ArgosyClient client = clone.client()) {
+                assertThat(read(client, "orders")).isEqualTo(expected);
+            }
+        }
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        try (Stream<Path> files = Files.walk(from)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, to.resolve(from.relativize(file)));
+            }
+        }
+    }
+
+    private static void awaitReplayedAfter(Site standby, Instant time) {
+        await().untilAsserted(() -> assertThat(standby.awaitRestores("following"))
+                .allMatch(row -> Instant.parse(row.get("replayedTo").asText()).isAfter(time)));
+    }
+
+    private static HttpResponse<String> get(Site site, String path) throws IOException, InterruptedException {
+        URI uri = URI.create("http://" + site.config(g1(1)).listen().ops() + path);
+        return HttpClient.newHttpClient()
+                .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+    }
+}

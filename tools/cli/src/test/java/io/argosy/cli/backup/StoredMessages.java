@@ -1,0 +1,76 @@
+package io.argosy.cli.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SendReceipt;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Sends and reads messages as maps from their place to their body, so that two histories can be compared. */
+final class StoredMessages {
+
+    record Place(QueueRef queue, long offset) {}
+
+    private StoredMessages() {}
+
+    static Message.Builder message(String topic, String body) {
+        return Message.builder(topic, body.getBytes(UTF_8));
+    }
+
+    static String body(ReceivedMessage message) {
+        return new String(message.body(), UTF_8).strip();
+    }
+
+    /** Sends messages one by one, and returns where they were stored. */
+    static Map<Place, String> send(Producer producer, String topic, String prefix, int count) {
+        return send(producer, topic, prefix, count, 0);
+    }
+
+    /** @param padding the number of spaces after each body, which the returned and the read bodies omit */
+    static Map<Place, String> send(Producer producer, String topic, String prefix, int count, int padding) {
+        Map<Place, String> sent = new HashMap<>();
+        for (int i = 0; i < count; i++) {
+            SendReceipt receipt = producer.send(
+                    message(topic, prefix + i + " ".repeat(padding)).build());
+            sent.put(new Place(receipt.queue(), receipt.queueOffset()), prefix + i);
+        }
+        return sent;
+    }
+
+    /** Reads all retained messages of a topic. */
+    static Map<Place, String> read(ArgosyClient client, String topic) {
+        Map<Place, String> read = new HashMap<>();
+        try (PullConsumer consumer = client.pullConsumer("reader").build()) {
+            long count = 0;
+            for (QueueRef queue : client.queues(topic)) {
+                long first = consumer.beginningOffset(queue);
+                count += consumer.endOffset(queue) - first;
+                consumer.assign(queue, first);
+            }
+            long expected = count;
+            await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> {
+                consumer.poll(Duration.ofMillis(expected == 0 ? 0 : 200))
+                        .forEach(message -> read.put(new Place(message.queue(), message.queueOffset()), body(message)));
+                return read.size() >= expected;
+            });
+        }
+        return read;
+    }
+
+    /** Returns a time that is later than all finished requests, and earlier than all following ones. */
+    static Instant betweenRequests() {
+        Duration clockTolerance = Duration.ofMillis(50);
+        Instant time = Instant.now().plus(clockTolerance);
+        await().until(() -> Instant.now().isAfter(time.plus(clockTolerance)));
+        return time;
+    }
+}
