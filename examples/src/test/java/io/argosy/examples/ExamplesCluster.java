@@ -51,8 +51,12 @@ public final class ExamplesCluster implements AutoCloseable {
 
     /** Runs a command as if the user had exported what {@code argosy dev} prints. */
     public Outcome run(List<String> words) {
+        return run(words, List.of("--endpoints=" + endpoints(), "--secret-file=" + cluster.secretFile()));
+    }
+
+    /** Runs a command in this process, and adds the options {@code where} if the command connects to a cluster. */
+    public static Outcome run(List<String> words, List<String> where) {
         ResolvedSubcommand called = ResolvedSubcommand.of(COMMANDS, words);
-        List<String> where = List.of("--endpoints=" + endpoints(), "--secret-file=" + cluster.secretFile());
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         String[] line = called.with(called.talksToCluster() ? where : List.of());

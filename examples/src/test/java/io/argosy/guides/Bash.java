@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 
 /**
  * Runs shell blocks with bash, as a reader would. The {@code argosy} on its PATH hands words and standard input to this
@@ -40,7 +41,7 @@ final class Bash implements AutoCloseable {
             exit "$code"
             """;
 
-    private final ExamplesCluster cluster;
+    private final BiFunction<Path, List<String>, ExamplesCluster.Outcome> cli;
     private final Path folder;
     private final Path calls;
     private final Path commands;
@@ -51,7 +52,12 @@ final class Bash implements AutoCloseable {
 
     /** @param folder an empty one */
     Bash(ExamplesCluster cluster, Path folder) throws IOException {
-        this.cluster = cluster;
+        this((directory, arguments) -> cluster.run(arguments), folder);
+    }
+
+    /** @param cli executes {@code argosy}, given the shell's working directory and the arguments */
+    Bash(BiFunction<Path, List<String>, ExamplesCluster.Outcome> cli, Path folder) throws IOException {
+        this.cli = cli;
         this.folder = Files.createDirectories(folder.resolve("reader"));
         calls = Files.createDirectories(folder.resolve("calls"));
         commands = Files.createDirectories(folder.resolve("bin"));
@@ -62,10 +68,21 @@ final class Bash implements AutoCloseable {
 
     /** Runs the commands, each of which must succeed, and returns what they printed. */
     String run(Page.Block block) throws IOException, InterruptedException {
+        ExamplesCluster.Outcome outcome = run(block.text(), folder, block.where());
+        assertThat(outcome.code())
+                .as(
+                        "exit code of %s (if no test can run it, put <!-- not run: REASON --> before it), which printed:%n%s",
+                        block.where(), outcome.out())
+                .isZero();
+        return outcome.out();
+    }
+
+    /** Runs a script until a command fails. The result has both output streams in {@code out}. */
+    ExamplesCluster.Outcome run(String script, Path directory, String where) throws IOException, InterruptedException {
         Path output = Files.createTempFile(calls, "block", ".out");
         String stopAtFailure = "set -e -o pipefail\ntrap 'echo \"FAILED: $BASH_COMMAND\" >&2' ERR\n";
-        ProcessBuilder bash = new ProcessBuilder("bash", "-c", stopAtFailure + block.text() + "wait\n")
-                .directory(folder.toFile())
+        ProcessBuilder bash = new ProcessBuilder("bash", "-c", stopAtFailure + script + "wait\n")
+                .directory(directory.toFile())
                 .redirectInput(new File("/dev/null"))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
@@ -76,13 +93,8 @@ final class Bash implements AutoCloseable {
         try {
             boolean ended = process.waitFor(BLOCK_SECONDS_MAX, TimeUnit.SECONDS);
             String printed = Files.readString(output);
-            assertThat(ended).as("%s ends; so far: %s", block.where(), printed).isTrue();
-            assertThat(process.exitValue())
-                    .as(
-                            "exit code of %s (if no test can run it, put <!-- not run: REASON --> before it), which printed:%n%s",
-                            block.where(), printed)
-                    .isZero();
-            return printed;
+            assertThat(ended).as("%s ends; so far: %s", where, printed).isTrue();
+            return new ExamplesCluster.Outcome(process.exitValue(), printed, "");
         } finally {
             process.descendants().forEach(ProcessHandle::destroyForcibly);
             process.destroyForcibly();
@@ -112,7 +124,7 @@ final class Bash implements AutoCloseable {
             }
             Path call = calls.resolve(name.toString());
             List<String> words = List.of(Files.readString(call.resolve("words")).split("\0"));
-            ExamplesCluster.Outcome outcome = cluster.run(arguments(words, call.resolve("in")));
+            ExamplesCluster.Outcome outcome = cli.apply(Path.of(words.get(0)), arguments(words, call.resolve("in")));
             tables.read(outcome.out());
             Files.writeString(call.resolve("out"), outcome.out());
             Files.writeString(call.resolve("err"), outcome.err());

@@ -10,9 +10,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The blocks of code in a Markdown page, in order. Two comments may stand before a block, which a reader of the page
- * does not see: {@code <!-- not run: REASON -->} keeps the tests from running it, and {@code <!-- given: SITUATION -->}
- * names what it needs.
+ * The blocks of code in a Markdown page, in order. One of three comments may stand before a block, which a reader of the
+ * page does not see: {@code <!-- not run: REASON -->} keeps the tests from running it, {@code <!-- given: SITUATION -->}
+ * names what it needs, and {@code <!-- on: MACHINE... -->} leaves it and its output to {@link BackupGuidesTest}.
  */
 record Page(String name, List<Block> blocks) {
 
@@ -21,18 +21,27 @@ record Page(String name, List<Block> blocks) {
 
     private static final Pattern FENCE = Pattern.compile("( *)```(\\w*)");
     private static final Pattern COMMENT = Pattern.compile(" *<!-- *(.*?) *-->");
-    private static final Pattern WORDS = Pattern.compile("(not run|given): (.*\\w.*)");
+    private static final Pattern WORDS = Pattern.compile("(not run|given|on): (.*\\w.*)");
 
-    /** @param given whether it is a situation, not the reason why a block is not run */
-    record Mark(boolean given, String words) {
+    /** @param keyword the text before the colon */
+    record Mark(String keyword, String words) {
+
+        boolean given() {
+            return keyword.equals("given");
+        }
+
+        boolean namesMachines() {
+            return keyword.equals("on");
+        }
 
         static Mark of(String comment, String where) {
             Matcher words = WORDS.matcher(comment);
             if (!words.matches()) {
                 throw new IllegalArgumentException(where
-                        + ": the comment before it is no 'not run: REASON' or 'given: SITUATION', but: " + comment);
+                        + ": the comment before it must be 'not run: REASON', 'given: SITUATION' or 'on: MACHINE...', but is: "
+                        + comment);
             }
-            return new Mark(words.group(1).equals("given"), words.group(2));
+            return new Mark(words.group(1), words.group(2));
         }
     }
 
@@ -56,6 +65,13 @@ record Page(String name, List<Block> blocks) {
             return mark.filter(Mark::given).map(Mark::words);
         }
 
+        /** Returns the machines on which the reader enters the block, or none if it needs no particular machine. */
+        List<String> machines() {
+            return mark.filter(Mark::namesMachines)
+                    .map(on -> List.of(on.words().split(" ")))
+                    .orElse(List.of());
+        }
+
         String text() {
             return String.join("\n", lines) + "\n";
         }
@@ -72,6 +88,22 @@ record Page(String name, List<Block> blocks) {
 
     static Page read(String name) throws IOException {
         return of(name, Files.readAllLines(ROOT.resolve(name)));
+    }
+
+    /** Returns the blocks from a second-level heading to the next one. */
+    static List<Block> section(String name, String heading) throws IOException {
+        List<String> lines = Files.readAllLines(ROOT.resolve(name));
+        int start = lines.indexOf("## " + heading);
+        if (start < 0) {
+            throw new IllegalArgumentException(name + " has no section '" + heading + "'");
+        }
+        int end = start + 1;
+        while (end < lines.size() && !lines.get(end).startsWith("## ")) {
+            end++;
+        }
+        return of(name, lines.subList(0, end)).blocks().stream()
+                .filter(block -> block.line() > start)
+                .toList();
     }
 
     static Page of(String name, List<String> lines) {
@@ -91,12 +123,12 @@ record Page(String name, List<Block> blocks) {
                             .substring(Math.min(end.length() - 3, lines.get(at).length())));
                 }
                 String where = name + ":" + (first + 1);
-                blocks.add(new Block(
-                        name,
-                        first + 1,
-                        kind(fence.group(2), where),
-                        List.copyOf(text),
-                        comment.map(words -> Mark.of(words, where))));
+                Kind kind = kind(fence.group(2), where);
+                Optional<Mark> mark = comment.map(words -> Mark.of(words, where));
+                if (kind == Kind.OUTPUT && mark.isEmpty() && !blocks.isEmpty()) {
+                    mark = blocks.get(blocks.size() - 1).mark().filter(Mark::namesMachines);
+                }
+                blocks.add(new Block(name, first + 1, kind, List.copyOf(text), mark));
                 comment = Optional.empty();
             } else if (!lines.get(at).isBlank()) {
                 comment = Optional.empty();

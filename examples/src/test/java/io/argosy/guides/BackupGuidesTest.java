@@ -1,0 +1,244 @@
+package io.argosy.guides;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.examples.ExamplesCluster;
+import io.argosy.examples.ExamplesCluster.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Follows the backup and standby procedures on {@link Machines}, compares the output with the pages, and checks which
+ * messages each procedure keeps. {@link GuidesTest} checks that the Chinese pages have the same blocks.
+ */
+@Timeout(600)
+final class BackupGuidesTest {
+
+    private static final String BACKUP = "docs/operate/backup-restore.md";
+    private static final String STANDBY = "docs/operate/standby.md";
+    private static final String LONG_RUN =
+            "SKIPPED: starts many servers; run it with scripts/verify.sh -Dargosy.long=true";
+    private static final Duration PATIENCE = Duration.ofSeconds(45);
+
+    /** Matches what differs between runs in a page's output: an ellipsis, a time, a UUID, a duration or a size. */
+    private static final Pattern VARIABLE =
+            Pattern.compile("\\.\\.\\.|\\d{4}-[\\d-]+T[\\d:.]+Z|\\p{XDigit}{8}-[\\p{XDigit}-]{27}|\\b\\d+(s| KiB)\\b");
+
+    private static final Pattern BODY = Pattern.compile("\"body\":\"([^\"]*)\"");
+
+    @TempDir
+    private Path folder;
+
+    private Machines machines;
+
+    /** The time that replaces the example times of the pages. */
+    private Instant restoreTime = Instant.EPOCH;
+
+    @AfterEach
+    void stopServers() throws IOException {
+        if (machines != null) {
+            machines.close();
+        }
+    }
+
+    @Test
+    void aRestoreToATimeUndoesLaterMessages() throws Exception {
+        deployWithBackup("mq1");
+
+        undoABadMessage();
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    void threeMachinesAreRestoredToATimeAndThenLoseTheirSite() throws Exception {
+        deployWithBackup("mq1", "mq2", "mq3", "dr1", "dr2", "dr3");
+        undoABadMessage();
+        send("mq1", "last");
+        awaitUpload("mq1");
+
+        machines.powerOff("mq");
+        follow(STANDBY, "Set up a standby");
+        follow(STANDBY, "Take over when the site is gone");
+
+        assertThat(orders("dr1")).containsExactly("first", "last");
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    void aDrillLeavesThePrimaryAloneAndAHandOverLosesNothing() throws Exception {
+        deployWithBackup("mq1", "dr1", "drill1");
+        follow(BACKUP, "Run a restore drill");
+        follow(STANDBY, "Set up a standby");
+        send("mq1", "last");
+
+        follow(STANDBY, "Hand over without loss");
+        assertThat(orders("dr1")).containsExactly("first", "last");
+
+        send("dr1", "at the second site");
+        follow(STANDBY, "Return to the first site");
+        machines.run("dr1", "argosy backup hand-over --yes");
+        machines.run("mq1", "argosy backup promote --admin mq1:10913 --take-over --yes");
+        assertThat(orders("mq1")).containsExactly("first", "last", "at the second site");
+    }
+
+    /** No other test runs blocks that name machines, so a new one must be added to a test of this class. */
+    @Test
+    void onlyTheSectionsThatThisClassFollowsNameMachines() throws IOException {
+        List<Page.Block> followed = new ArrayList<>();
+        for (String heading :
+                List.of("Set up the backup", "Verify the backup", "Restore to a time", "Run a restore drill")) {
+            followed.addAll(Page.section(BACKUP, heading));
+        }
+        for (String heading : List.of(
+                "Set up a standby",
+                "Take over when the site is gone",
+                "Hand over without loss",
+                "Return to the first site")) {
+            followed.addAll(Page.section(STANDBY, heading));
+        }
+
+        for (String page : Manual.userPages()) {
+            if (!page.startsWith("docs/zh/")) {
+                assertThat(Page.read(page).blocks())
+                        .filteredOn(block -> !block.machines().isEmpty())
+                        .isSubsetOf(followed);
+            }
+        }
+    }
+
+    /** Deploys a cluster with one message on the machines named mq, and gives the others the off-site files. */
+    private void deployWithBackup(String... names) throws Exception {
+        machines = new Machines(folder, List.of(names));
+        Path conf = folder.resolve("conf");
+        List<String> init = List.of("cluster", "init", "--hosts", "mq1,mq2,mq3", "--out", conf.toString());
+        assertThat(ExamplesCluster.run(init, List.of()).code()).isZero();
+        for (String name : names) {
+            if (name.startsWith("mq")) {
+                machines.run(name, "sudo install -m 640 ../conf/* /etc/argosy/");
+                machines.run(name, "sudo systemctl start argosy-namesrv argosy-broker@g1");
+            }
+        }
+        awaitHealthy("mq1");
+        machines.run("mq1", "argosy topic create orders --queues 1");
+        send("mq1", "first");
+        follow(BACKUP, "Set up the backup");
+        follow(BACKUP, "Verify the backup");
+        for (String name : names) {
+            if (!name.startsWith("mq")) {
+                Files.copy(
+                        machines.home("mq1").resolve("argosy-config.tgz"),
+                        machines.home(name).resolve("argosy-config.tgz"));
+            }
+        }
+    }
+
+    private void undoABadMessage() throws Exception {
+        restoreTime = Instant.now();
+        send("mq1", "bad");
+        assertThat(orders("mq1")).containsExactly("first", "bad");
+
+        follow(BACKUP, "Restore to a time");
+
+        assertThat(orders("mq1")).containsExactly("first");
+    }
+
+    private void follow(String page, String heading) throws Exception {
+        follow(Page.section(page, heading));
+    }
+
+    /** Runs each block on its machines. A block that only reads the status is repeated until it shows what the page does. */
+    private void follow(List<Page.Block> blocks) throws Exception {
+        for (int i = 0; i < blocks.size(); i++) {
+            Page.Block block = blocks.get(i);
+            if (block.kind() != Page.Kind.SHELL) {
+                continue;
+            }
+            boolean hasOutput = i + 1 < blocks.size() && blocks.get(i + 1).kind() == Page.Kind.OUTPUT;
+            Predicate<String> expected = asShown(hasOutput ? blocks.get(i + 1).lines() : List.of());
+            String script = block.text()
+                    .replace("restore.to: 2027-01-15T14:05:00Z", "restore.to: " + restoreTime)
+                    .replace("--restore-to 10m", "--restore-to " + restoreTime);
+            boolean readOnly = block.lines().stream().allMatch(line -> line.matches("argosy \\w+ (status|list)\\b.*"));
+            for (String machine :
+                    block.machines().stream().filter(machines::has).toList()) {
+                run(machine, script, block.where(), expected, readOnly ? PATIENCE : Duration.ZERO);
+                if (script.contains("systemctl restart")) {
+                    awaitHealthy(machine);
+                }
+            }
+        }
+    }
+
+    /** Returns a test for output that contains the lines in order, apart from their spacing and variable parts. */
+    private Predicate<String> asShown(List<String> lines) {
+        String pattern = lines.stream()
+                .filter(machines::hasAllIn)
+                .map(line -> Stream.of(VARIABLE.split(line.replaceAll(" +", " "), -1))
+                        .map(Pattern::quote)
+                        .collect(Collectors.joining(".+")))
+                .collect(Collectors.joining("\n"));
+        return printed -> Pattern.compile(pattern)
+                .matcher(printed.replaceAll(" +", " ").replace(" \n", "\n"))
+                .find();
+    }
+
+    private String repeat(String machine, String script, Predicate<String> expected) throws Exception {
+        return run(machine, script, script, expected, PATIENCE);
+    }
+
+    private String run(String machine, String script, String where, Predicate<String> expected, Duration patience)
+            throws Exception {
+        long startNanos = System.nanoTime();
+        while (true) {
+            Outcome outcome = machines.run(machine, script, where);
+            if (outcome.code() == 0 && expected.test(outcome.out())) {
+                return outcome.out();
+            }
+            if (System.nanoTime() - startNanos >= patience.toNanos()) {
+                throw new AssertionError("unexpected result of %s on %s: exit code %s, output:%n%s%s"
+                        .formatted(where, machine, outcome.code(), outcome.out(), machines.logs()));
+            }
+            pauseBetweenPolls();
+        }
+    }
+
+    static void pauseBetweenPolls() {
+        LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
+    }
+
+    private void awaitHealthy(String machine) throws Exception {
+        repeat(machine, "argosy cluster status", printed -> printed.contains("LEADER"));
+    }
+
+    private void awaitUpload(String machine) throws Exception {
+        repeat(
+                machine,
+                "argosy backup status -o json",
+                Pattern.compile("\"lagBytes\" ?: ?0\\b").asPredicate());
+    }
+
+    private void send(String machine, String body) throws Exception {
+        machines.run(machine, "argosy produce orders -m '" + body + "'");
+    }
+
+    private List<String> orders(String machine) throws Exception {
+        awaitHealthy(machine);
+        String printed = machines.run(machine, "argosy consume orders --until-end -o jsonl");
+        return BODY.matcher(printed).results().map(body -> body.group(1)).toList();
+    }
+}

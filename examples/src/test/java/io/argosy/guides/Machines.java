@@ -1,0 +1,268 @@
+package io.argosy.guides;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.cli.ArgosyMain;
+import io.argosy.embedded.PortBlockReservation;
+import io.argosy.examples.ExamplesCluster;
+import io.argosy.examples.ExamplesCluster.Outcome;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Simulates the machines of the operations pages, so that their shell blocks run as printed. A machine is a directory
+ * and a block of loopback ports. Shell functions replace {@code sudo}, {@code scp} and {@code systemctl}, and servers
+ * are real processes. Paths and host names are translated in the arguments of {@code sudo} and {@code argosy}, and in a
+ * configuration file when a server starts. All machines share {@code /mnt/backup}.
+ */
+final class Machines implements AutoCloseable {
+
+    /** The machine that runs {@code argosy dev}. */
+    static final String LAPTOP = "laptop";
+
+    private static final String FUNCTIONS = """
+            sudo() {
+              local words=()
+              while [ $# -gt 0 ]; do
+                case $1 in
+                  -g) shift ;;
+                  /etc/argosy* | /var/lib/argosy*) words+=("$PWD$1") ;;
+                  /*/d) words+=("$1") ;;
+                  /*) echo "the simulated machine has no $1" >&2; return 1 ;;
+                  *) words+=("$1") ;;
+                esac
+                shift
+              done
+              "${words[@]}"
+            }
+            scp() { [ ! -d "../${3%:}" ] || cp "$1" "$2" "../${3%:}/"; }
+            systemctl() { argosy systemctl "$@"; }
+            """;
+
+    private static final Pattern ADDRESS = Pattern.compile("\\b((?:mq|dr|drill)\\d)(?::(\\d+))?\\b");
+
+    private final Path folder;
+    private final Map<String, PortBlockReservation> ports = new LinkedHashMap<>();
+    private final Map<String, Process> servers = new ConcurrentHashMap<>();
+    private final Bash bash;
+
+    Machines(Path folder, List<String> names) throws IOException {
+        this.folder = folder.toRealPath();
+        Files.createDirectories(this.folder.resolve("backup"));
+        for (String name : names) {
+            Files.createDirectories(home(name).resolve("etc/argosy"));
+            Files.createDirectories(home(name).resolve("var/lib/argosy"));
+            ports.put(name, PortBlockReservation.take(1));
+        }
+        bash = new Bash((directory, words) -> execute(directory.getFileName().toString(), words), this.folder);
+    }
+
+    boolean has(String machine) {
+        return ports.containsKey(machine);
+    }
+
+    /** Returns whether the text names only machines that exist. */
+    boolean hasAllIn(String text) {
+        return ADDRESS.matcher(text).results().allMatch(address -> has(address.group(1)));
+    }
+
+    /** Returns the working directory of the machine's user, which is also the machine's root directory. */
+    Path home(String machine) {
+        return folder.resolve(machine);
+    }
+
+    /** Runs a script on a machine, and returns its output with the paths and addresses that the pages use. */
+    Outcome run(String machine, String script, String where) throws IOException, InterruptedException {
+        Outcome outcome = bash.run(FUNCTIONS + script + "\n", home(machine), where);
+        String printed = outcome.out().replace(folder.resolve("backup").toString(), "/mnt/backup");
+        for (String name : ports.keySet()) {
+            printed = printed.replace(address(name, 10913), name + ":10913");
+        }
+        return new Outcome(outcome.code(), printed, "");
+    }
+
+    /** Runs a script that must succeed, and returns its output. */
+    String run(String machine, String script) throws IOException, InterruptedException {
+        Outcome outcome = run(machine, script, script);
+        assertThat(outcome.code())
+                .as("%s on %s: %s", script, machine, outcome.out())
+                .isZero();
+        return outcome.out();
+    }
+
+    /** Kills the servers of all machines whose names start with the prefix. */
+    void powerOff(String prefix) {
+        servers.forEach((name, server) -> {
+            if (name.startsWith(prefix)) {
+                server.destroyForcibly().onExit().join();
+            }
+        });
+    }
+
+    /** Returns the end of each server's log, for a failure message. */
+    String logs() throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String name : servers.keySet()) {
+            List<String> lines = Files.readAllLines(folder.resolve(name + ".log"));
+            text.append("\n== ").append(name).append('\n');
+            text.append(String.join("\n", lines.subList(Math.max(0, lines.size() - 6), lines.size())));
+        }
+        return text.toString();
+    }
+
+    private Outcome execute(String machine, List<String> words) {
+        try {
+            return switch (words.get(0)) {
+                case "systemctl" -> systemctl(machine, words.get(1), words.subList(2, words.size()));
+                case "dev" -> dev(machine, words);
+                default -> cli(machine, words);
+            };
+        } catch (IOException | UncheckedIOException e) {
+            return new Outcome(1, "", e.toString());
+        }
+    }
+
+    /** Runs a CLI command as if the machine had a profile for its own name server. */
+    private Outcome cli(String machine, List<String> words) {
+        List<String> profile = new ArrayList<>();
+        if (!words.contains("--endpoints")) {
+            profile.add("--endpoints=" + address(machine, 8081));
+        }
+        if (!words.contains("--secret-file")) {
+            String secret = machine.equals(LAPTOP) ? "argosy-dev/cluster.secret" : "etc/argosy/cluster.secret";
+            profile.add("--secret-file=" + home(machine).resolve(secret));
+        }
+        List<String> arguments = words.stream()
+                .map(word ->
+                        word.equals("backup.key") ? home(machine).resolve(word).toString() : translate(machine, word))
+                .toList();
+        return ExamplesCluster.run(arguments, profile);
+    }
+
+    private Outcome systemctl(String machine, String verb, List<String> units) throws IOException {
+        for (String unit : units) {
+            if (verb.equals("stop") || verb.equals("restart")) {
+                stop(machine, unit);
+            }
+            if (!verb.equals("stop") && !unit.equals("--now")) {
+                start(machine, unit, serverArguments(machine, unit));
+            }
+        }
+        return new Outcome(0, "", "");
+    }
+
+    private List<String> serverArguments(String machine, String unit) throws IOException {
+        if (unit.equals("argosy-namesrv")) {
+            return List.of(
+                    "namesrv",
+                    "--config=" + translatedFile(machine, "namesrv.yaml"),
+                    "--client.port=" + port(machine, 8081),
+                    "--registration.port=" + port(machine, 8082),
+                    "--ops.port=" + port(machine, 8083));
+        }
+        return List.of(
+                "broker",
+                "--config=" + translatedFile(machine, unit.replace("argosy-broker@", "broker-") + ".yaml"),
+                "--self=" + machine.charAt(machine.length() - 1),
+                "--backup.interval=200ms",
+                "--raft.electionMin=2s",
+                "--raft.electionMax=4s");
+    }
+
+    /** Restarts {@code argosy dev}, and returns when it is ready or has failed. */
+    private Outcome dev(String machine, List<String> words) throws IOException {
+        stop(machine, "dev");
+        List<String> arguments = new ArrayList<>(words);
+        arguments.add("--base-port=" + port(machine, 8081));
+        Process dev = start(machine, "dev", arguments);
+        Path log = folder.resolve(machine + "-dev.log");
+        while (dev.isAlive() && !Files.readString(log).contains("Argosy is ready")) {
+            BackupGuidesTest.pauseBetweenPolls();
+        }
+        return new Outcome(dev.isAlive() ? 0 : 1, Files.readString(log), "");
+    }
+
+    private Process start(String machine, String unit, List<String> arguments) throws IOException {
+        String name = machine + "-" + unit;
+        if (servers.containsKey(name) && servers.get(name).isAlive()) {
+            return servers.get(name);
+        }
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Xmx768m",
+                "-Djava.io.tmpdir=" + home(machine),
+                "-cp",
+                System.getProperty("java.class.path"),
+                ArgosyMain.class.getName()));
+        command.addAll(arguments);
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(home(machine).toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve(name + ".log").toFile());
+        builder.environment().keySet().removeIf(variable -> variable.startsWith("ARGOSY_"));
+        builder.environment().put("ARGOSY_PROFILE", "none");
+        Process server = builder.start();
+        servers.put(name, server);
+        return server;
+    }
+
+    private void stop(String machine, String unit) {
+        Process server = servers.get(machine + "-" + unit);
+        if (server != null) {
+            server.destroy();
+            server.onExit().join();
+        }
+    }
+
+    /** Writes a copy of a configuration file that lists only existing machines and listens only on loopback. */
+    private Path translatedFile(String machine, String name) throws IOException {
+        String text = Files.readString(home(machine).resolve("etc/argosy").resolve(name));
+        String existing =
+                Pattern.compile(", " + ADDRESS).matcher(text).replaceAll(entry -> has(entry.group(1)) ? "$0" : "");
+        return Files.writeString(
+                home(machine).resolve(name), translate(machine, existing).replace("0.0.0.0", "127.0.0.1"));
+    }
+
+    private String translate(String machine, String text) {
+        return ADDRESS.matcher(text)
+                .replaceAll(this::address)
+                .replaceAll(
+                        "/etc/argosy|/var/lib/argosy",
+                        Matcher.quoteReplacement(home(machine).toString()) + "$0")
+                .replace("/mnt/backup", folder.resolve("backup").toString());
+    }
+
+    private String address(MatchResult found) {
+        return address(found.group(1), found.group(2) == null ? 10911 : Integer.parseInt(found.group(2)));
+    }
+
+    private String address(String machine, int defaultPort) {
+        return "127.0.0.1:" + port(machine, defaultPort);
+    }
+
+    private int port(String machine, int defaultPort) {
+        var block = ports.get(machine).ports();
+        return defaultPort < 10911
+                ? block.namesrv() + defaultPort - 8081
+                : block.replicas().get(0) + defaultPort - 10911;
+    }
+
+    @Override
+    public void close() throws IOException {
+        bash.close();
+        powerOff("");
+        ports.values().forEach(PortBlockReservation::close);
+    }
+}
