@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
@@ -53,7 +54,7 @@ final class GoldenFoldersTest {
      * The replicas' time when a folder is reopened, whatever the date of the machine. It must be later than the end of
      * every lease in the newest folder.
      */
-    private static final Instant REOPENED_AT = Instant.parse("2026-12-26T23:00:00Z");
+    private static final Instant REOPENED_AT = Instant.parse("2026-12-27T06:45:00Z");
 
     enum Written {
         LEVEL_1_FSYNC("level-1/fsync", FlushMode.FSYNC),
@@ -62,7 +63,8 @@ final class GoldenFoldersTest {
         LEVEL_7("level-7/fsync", FlushMode.FSYNC),
         LEVEL_10("level-10/fsync", FlushMode.FSYNC),
         LEVEL_13("level-13/fsync", FlushMode.FSYNC),
-        LEVEL_14("level-14/fsync", FlushMode.FSYNC);
+        LEVEL_14("level-14/fsync", FlushMode.FSYNC),
+        LEVEL_15("level-15/fsync", FlushMode.FSYNC);
 
         private final String name;
         private final FlushMode flush;
@@ -192,6 +194,30 @@ final class GoldenFoldersTest {
                     .hasSize(GoldenLevel14Features.QUEUES * GoldenLevel14Features.ROUNDS + 1);
             assertThat(state.consumers().get(GoldenLevel14Features.CONSUMER_RECORD.digest()))
                     .isEqualTo(GoldenLevel14Features.CONSUMER_RECORD.value());
+        }
+    }
+
+    @Test
+    void level15KeepsTheBackupStateOfARestoredGroup() throws Exception {
+        unpack(Written.LEVEL_15);
+        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+            replica.view();
+            BackupState backup = replica.replicated().backup().current();
+
+            assertThat(replica.entries())
+                    .filteredOn(entry -> entry.type() == EntryType.COMMAND)
+                    .extracting(entry -> Command.kindOf(entry.payload()))
+                    .contains(
+                            Command.Kind.RESTORED,
+                            Command.Kind.CONFIGURE_BACKUP,
+                            Command.Kind.BACKUP_TIMELINE,
+                            Command.Kind.BACKUP_PROGRESS);
+            assertThat(backup.mode()).isEqualTo(BackupState.Mode.ON);
+            assertThat(backup.window()).isEqualTo(GoldenLevel15Features.WINDOW);
+            assertThat(backup.timeline().orElseThrow().id()).isEqualTo(GoldenLevel15Features.TIMELINE);
+            assertThat(backup.parent().orElseThrow().timeline()).isEqualTo(GoldenLevel15Features.PARENT);
+            assertThat(backup.progress().damage()).isEqualTo(GoldenLevel15Features.DAMAGE);
+            assertThat(backup.gaps()).singleElement().matches(gap -> !gap.isOpen());
         }
     }
 

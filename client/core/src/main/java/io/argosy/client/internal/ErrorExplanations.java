@@ -90,12 +90,16 @@ final class ErrorExplanations {
     }
 
     /** Returns advice for a RocketMQ status code, or an empty string if the server's message is sufficient. */
-    static String remedy(int code) {
+    static String remedy(int code, String serverMessage) {
         return switch (code) {
             case 40402 -> "create it with 'argosy topic create <name>', or check the name";
             case 40403 -> "check the name of the consumer group";
             case 40100 -> "check access key and secret key";
-            case 40300 -> "ask an administrator for the permission on this topic or consumer group";
+            // A broker group that was handed over also uses this code, and its message has the advice.
+            case 40300 ->
+                serverMessage.contains("connect to that cluster")
+                        ? ""
+                        : "ask an administrator for the permission on this topic or consumer group";
             case 40013 -> "the message's invisible duration has passed or it was redelivered; do not acknowledge it";
             case 41301 -> "send a smaller body; the limit is 4 MiB unless the cluster says otherwise";
             case 41302 -> "give the message at least one byte";

@@ -45,7 +45,7 @@ public final class StatusCodeClassifier {
         if (!status.getMessage().isEmpty() && !status.getMessage().equals(name)) {
             text.append(" (").append(status.getMessage()).append(')');
         }
-        String remedy = ErrorExplanations.remedy(status.getCodeValue());
+        String remedy = ErrorExplanations.remedy(status.getCodeValue(), status.getMessage());
         if (!remedy.isEmpty()) {
             text.append("; ").append(remedy);
         }

@@ -85,7 +85,7 @@ final class BackupCommandsTest {
                 run("consume", "orders", "--group", "billing", "--count", "1"),
                 run("consume", "orders", "--from", "beginning", "--count", "1"))) {
             assertThat(rejected.code()).as(rejected.out()).isNotZero();
-            assertThat(rejected.err()).contains(reason);
+            assertThat(rejected.err()).contains(reason).doesNotContain("permission");
         }
     }
 
