@@ -91,8 +91,9 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
-     * Starts a broker whose configuration operators can reload from {@code source}. With a host list, the broker uses
-     * the replica ID in its data directory, and must run under a {@link BrokerSupervisor}.
+     * Starts a broker whose configuration operators can reload from {@code source}. If the configuration lists hosts
+     * instead of replica IDs, the broker uses the ID stored in its data directory. It must then run under a
+     * {@link BrokerSupervisor}.
      */
     static Broker start(
             BrokerConfig config, ConfigSource source, Disk disk, InstantSource clock, FatalErrorHandler failure) {
@@ -243,7 +244,10 @@ public final class Broker implements AutoCloseable {
                 .anyMatch(replica -> replica.id() == id);
     }
 
-    /** Returns a future that completes if this broker must be restarted because it has stored another replica ID. */
+    /**
+     * Returns a future that completes when this broker has stored a new replica ID. The broker must then be restarted
+     * to use that ID.
+     */
     CompletableFuture<Void> replicaIdChanged() {
         return membership.map(MembershipAgent::idChanged).orElseGet(CompletableFuture::new);
     }

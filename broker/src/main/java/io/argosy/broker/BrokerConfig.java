@@ -162,7 +162,10 @@ public record BrokerConfig(
         return with(group, replica, listen, tls, raft, other);
     }
 
-    /** Returns a copy with another replica ID of this host's slot. Requires a host list. */
+    /**
+     * Returns a copy in which this host has another replica ID, as after a disk replacement. Works only if the broker
+     * group is configured as a list of hosts.
+     */
     BrokerConfig withReplica(int id) {
         return with(group, id, listen, tls, raft, backup);
     }
@@ -196,7 +199,10 @@ public record BrokerConfig(
                 newBackup);
     }
 
-    /** Returns the configured addresses of a replica. With a host list, these are the addresses of the ID's slot. */
+    /**
+     * Returns the configured addresses of a replica. If the configuration lists hosts instead of replica IDs, these are
+     * the addresses of the host that the ID belongs to.
+     */
     public Optional<ReplicaAddresses> addressesOf(int replicaId) {
         return hosts.flatMap(list -> list.atSlot(HostList.slotOf(replicaId)))
                 .or(() -> Optional.ofNullable(replicas.get(replicaId)));

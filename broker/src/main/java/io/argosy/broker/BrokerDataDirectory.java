@@ -111,7 +111,10 @@ final class BrokerDataDirectory {
         }
     }
 
-    /** Rejects a data directory whose log names it under another replica ID than the host list gives this process. */
+    /**
+     * Rejects a data directory that belongs to another replica. The stored Raft membership says which replica ID owns
+     * this directory, and that must be this process's ID.
+     */
     private static void requireOwnStore(BrokerConfig config, HostList hosts, DiskReplicaStore store, Disk disk) {
         Optional<RaftMember> other = store.membership().stream()
                 .flatMap(group -> group.members().stream())

@@ -375,7 +375,7 @@ final class BrokerListenerWiring {
     }
 
     /**
-     * Returns this broker group's replicas as they are reported to clients in topic routes, each with a flag that says
+     * Returns this broker group's replicas for the topic routes that clients look up. Each replica has a flag that says
      * whether it is connected. The leader sets the flag for itself and for reachable followers that have caught up. A
      * follower sets it only for itself and the leader.
      */
@@ -406,8 +406,8 @@ final class BrokerListenerWiring {
     }
 
     /**
-     * Returns the client address that another running replica has registered with the name servers. It differs from the
-     * one in this replica's configuration if the other replica has its own {@code advertisedClientAddress}.
+     * Returns the client address that another running replica has registered with the name servers. That replica may
+     * set its own {@code advertisedClientAddress}, so the address can differ from the one configured here.
      */
     private Optional<HostPort> registeredAddress(ReplicaId id, RaftStatus status) {
         return replica.otherGroups.own().stream()
@@ -433,8 +433,7 @@ final class BrokerListenerWiring {
     }
 
     /**
-     * Returns the settings that the broker sends to the push consumers of a consumer group, including that group's
-     * retry policy.
+     * Returns the settings that the broker sends to the push consumers of a consumer group, including its retry policy.
      */
     static ClientSettingsPolicy settingsOf(ConsumerGroupSettings group) {
         ClientSettingsPolicy all = ClientSettingsPolicy.DEFAULT;

@@ -13,9 +13,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Checks whether a test cluster is ready for clients, whether its servers run in this process or in separate processes.
- * A cluster is ready when each broker group has one leader, each running replica has applied its log and uses the
- * required feature level, and the name server routes clients to those leaders.
+ * Checks whether a test cluster is ready for clients. Its servers may run in this process or in separate ones. The
+ * cluster is ready when all of the following hold:
+ * <ul>
+ *   <li>Each broker group (Raft group) has one leader.
+ *   <li>Each running replica has applied its log and has reached the required feature level.
+ *   <li>The name server routes clients to those leaders.
+ * </ul>
  */
 public final class ClusterReadiness {
 

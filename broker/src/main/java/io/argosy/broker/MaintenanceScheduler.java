@@ -13,10 +13,13 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs periodic tasks that may block on disk I/O. It flushes the state store, so that a restart has few log entries to
- * replay (design decision D10: after 256 MiB of applied log, or after a minute with changes). It also enforces log
- * retention. Retention is checked both on a timer and after a number of bytes has been written, because a fast producer
- * can fill the log between two timer ticks.
+ * Runs periodic tasks that may block on disk I/O: flushing the state store and enforcing log retention.
+ *
+ * <p>A flush leaves a restart with few log entries to replay. It is due after 256 MiB of log has been applied, or after
+ * a minute if anything has changed (design decision D10).
+ *
+ * <p>Retention is checked on a timer. A fast producer can fill the log between two ticks, so the volume of data written
+ * also triggers a check.
  */
 final class MaintenanceScheduler implements AutoCloseable {
 

@@ -41,8 +41,8 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     private static final int THREADS = 2;
 
     /**
-     * The pseudo-caller for searches that the broker makes on its own behalf. The name of its task queue cannot collide
-     * with that of a real user or host.
+     * Stands in for the caller when the broker searches on its own behalf. Each caller has a task queue named after it,
+     * and this name cannot collide with a real user or host.
      */
     private static final Searcher BROKER = new Searcher("", "this broker");
 

@@ -55,8 +55,8 @@ final class ReplicaAddressBook {
     }
 
     /**
-     * Returns the addresses that the configuration has for a member. A replacement that joined from another machine
-     * than the host list names for its slot has none, because the list is outdated.
+     * Returns the configured addresses of a Raft member. Returns empty if the member is a replacement that runs on
+     * another machine than the configuration says, because the configuration is then outdated.
      */
     private Optional<ReplicaAddresses> configured(RaftMember member) {
         int id = member.id().value();

@@ -94,8 +94,8 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     }
 
     /**
-     * Returns whether this replica should register with name servers: it has caught up, or its group has had no leader
-     * for several seconds.
+     * Returns whether this replica should register with the name servers. It should once it has caught up, or once its
+     * Raft group has had no leader for several seconds.
      */
     boolean shouldRegister() {
         return isOver() || isLeaderless();

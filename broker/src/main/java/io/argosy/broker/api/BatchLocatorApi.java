@@ -40,13 +40,10 @@ public interface BatchLocatorApi {
          */
         Lookup locate(int runsMax);
 
-        /**
-         * Returns the error result for the case that {@code locate} found a log entry, but the entry could not be read
-         * from this replica's log.
-         */
+        /** Returns the error result for a failed read of a log entry that {@code locate} had found. */
         Lookup unreadable();
 
-        /** Records the next offset to read that was returned to the client in the fetch response. */
+        /** Records the offset at which the fetch response told the client to continue. */
         void sent(long nextOffset);
 
         /**

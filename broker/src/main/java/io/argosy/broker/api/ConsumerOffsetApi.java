@@ -21,8 +21,9 @@ public interface ConsumerOffsetApi {
      * The consumer group and queue whose offset is committed or looked up.
      *
      * @param group the name of the consumer group, including its namespace
-     * @param remoting whether the caller uses RocketMQ's remoting protocol. For such a consumer, the group's committed
-     *     offset and its progress from per-message acknowledgements are treated as one position.
+     * @param remoting whether the caller uses remoting, RocketMQ's older TCP protocol. A consumer group can advance in
+     *     two ways: by committing offsets and by acknowledging single messages. For a remoting caller, both share one
+     *     position.
      */
     record GroupQueue(String group, QueueName queue, boolean remoting) {}
 

@@ -38,9 +38,9 @@ public interface EndTransactionApi {
     record TransactionEnd(String transactionId, Resolution resolution) {}
 
     /**
-     * The decision to commit or roll back a range of transactional messages that were sent in a batch, through
-     * {@link BatchPublisher}. The range is given in tickets, the consecutive IDs that the broker assigned to those
-     * messages.
+     * The decision to commit or roll back consecutive transactional messages of a batch that was sent through
+     * {@link BatchPublisher}. The broker assigned each message a sequential ID, called a ticket. The range covers
+     * {@code count} tickets, starting at {@code firstTicket}.
      */
     record TicketRange(int topicId, long firstTicket, int count, boolean commit) {}
 

@@ -11,9 +11,9 @@ import java.util.List;
 public interface QueueAssignmentApi {
 
     /**
-     * Long-polls the IDs of the queues that are assigned to a consumer group member. Completes when the assignment
-     * differs from the queues that the member is currently reading, or on timeout. The request is also the member's
-     * heartbeat.
+     * Long-polls the IDs of the queues that are assigned to a consumer group member. The request lists the queues that
+     * the member is reading now. It completes when the assignment differs from that list, or on timeout. It is also the
+     * member's heartbeat.
      */
     void assign(CallContext context, AssignmentRequest request, Completion<BitSet> completion);
 

@@ -42,10 +42,7 @@ public interface ReceiveAndAckApi {
     /** A topic and the consumer group that consumes it. */
     record GroupTopic(String group, String topic) {}
 
-    /**
-     * Determines how long a lease lasts, which is the time for which a delivered message is hidden from the other
-     * consumers of its group.
-     */
+    /** Determines how long a delivered message stays hidden (leased) from the other members of the consumer group. */
     enum LeaseMode {
         /**
          * The message is hidden from other consumers for the fixed time given in the receive request. RocketMQ's

@@ -14,12 +14,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Replicates two facts about each consumer group, so that the next leader knows them. The first is whether the group is
- * in broadcast mode, in which every consumer gets every message. The second is since which Raft term the group has had
- * connected consumers that read by offset (pull consumers and RocketMQ remoting consumers). See docs/adr/0035.
+ * Replicates two facts about each consumer group, so that the next leader knows them (docs/adr/0035):
+ * <ul>
+ *   <li>Whether the consumer group is in broadcast mode, in which every consumer gets every message.
+ *   <li>Whether it has connected consumers that read by offset, and since which Raft term. These are pull consumers and
+ *       consumers that use RocketMQ's remoting protocol.
+ * </ul>
  *
- * <p>The records are stored in a table of bounded size, and each is charged to the user whose consumer caused it. Valid
- * on the leader; thread-safe. No lock is held while a record changes, because the change may propose a log entry.
+ * <p>The records are stored in a table of bounded size. Each counts against the user whose consumer caused it. Valid on
+ * the leader; thread-safe. No lock is held while a record changes, because the change may propose a log entry.
  */
 final class ConsumeModeTracker {
 
@@ -33,8 +36,8 @@ final class ConsumeModeTracker {
     private Term term = new Term(0, 0);
 
     /**
-     * The consumer groups that the replicated state may list as having connected consumers. They are checked
-     * periodically, so that a group's record is removed once its consumers are gone.
+     * The consumer groups that may be recorded as having connected consumers. They are checked periodically, so that
+     * each record is removed once the consumers are gone.
      */
     private final Set<String> watched = new HashSet<>();
 
@@ -84,8 +87,9 @@ final class ConsumeModeTracker {
     }
 
     /**
-     * Records that exactly the given consumer groups have connected consumers that read by offset. The records of other
-     * groups are removed, unless their consumers may still be reconnecting after a leader change.
+     * Updates the replicated list of consumer groups that have a connected consumer that reads by offset. The given
+     * consumer groups are added, and all others are removed. A removal is postponed while consumers may still be
+     * reconnecting after a leader change.
      *
      * @param usersByGroup for each consumer group, the user of one of its connected consumers
      */

@@ -164,8 +164,8 @@ public final class LeaderWiring {
         leadership = new LeadershipTracker(dependencies.self);
         state.machine().onRoleChange(leadership::roleChanged);
         state.machine().onApplied(leadership::applied);
-        // Message bodies are stored only in the Raft log, so the broker still needs every entry that retention has not
-        // trimmed.
+        // Tell Raft to keep every entry that retention has not deleted, because message bodies are stored only in the
+        // log.
         state.machine().readsFrom(() -> state.queues().trimIndex() + 1);
         clients = new ClientRegistry(
                 dependencies.self.value(),
@@ -345,9 +345,9 @@ public final class LeaderWiring {
     }
 
     /**
-     * Runs the leader's periodic tasks: raising the feature level, expiring idle consumer groups, purging deleted
-     * resources whose time has come, and replicating metadata about connected consumers. The maintenance thread calls
-     * this twice a second.
+     * Runs the leader's periodic tasks. They raise the cluster's feature level, expire idle consumer groups, purge
+     * deleted resources after their waiting period, and replicate metadata about connected consumers. The maintenance
+     * thread calls this twice a second.
      *
      * @param featureLevel asks another replica for its feature level
      */

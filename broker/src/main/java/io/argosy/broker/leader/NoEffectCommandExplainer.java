@@ -117,8 +117,8 @@ public final class NoEffectCommandExplainer {
     }
 
     /**
-     * Returns whether the group has no connected consumers and no offsets in the topic. Such a group may be a broadcast
-     * group, because broadcast consumers store no offsets on the broker.
+     * Returns whether the consumer group has neither connected consumers nor offsets in the topic. It may then be in
+     * broadcast mode, because broadcast consumers store no offsets on the broker.
      */
     public boolean areUnknown(String group, TopicView topic) {
         return !applied.hasProgress(group, topic.topicId())
@@ -126,8 +126,8 @@ public final class NoEffectCommandExplainer {
     }
 
     /**
-     * Returns a message that asks the operator to retry if the leader has just changed and the consumer group's
-     * consumers may still be reconnecting. Returns empty if this leader knows all of them.
+     * Returns a "try again later" message for the operator if the consumer group's consumers may still be reconnecting
+     * after a leader change. Otherwise returns empty.
      */
     public Optional<String> failoverProblem(String group) {
         return recorded.reconnectTimeLeft(group)
@@ -159,8 +159,8 @@ public final class NoEffectCommandExplainer {
     }
 
     /**
-     * Returns why moving a message to the dead-letter queue would not stop the consumer group from receiving it, or
-     * empty if the move would work.
+     * Checks an operator's request to move a message to the dead-letter queue. Returns an explanation if the consumer
+     * group would receive the message anyway, or empty if the move would work.
      */
     public Optional<String> moveProblem(String group, TopicView topic, int queueId, long offset) {
         Set<String> connected = connected(group, topic, false);

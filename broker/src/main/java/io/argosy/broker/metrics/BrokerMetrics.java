@@ -71,8 +71,8 @@ public final class BrokerMetrics {
             List.of(Code.TOO_MANY_REQUESTS, Code.HA_NOT_AVAILABLE, Code.INTERNAL_ERROR);
 
     /**
-     * The names of the gauges that alert rules use and that the admin API's replica description does not otherwise
-     * contain.
+     * The gauges that are added to the admin API's description of a replica. Alert rules use them, and the description
+     * would otherwise lack their values.
      */
     private static final Set<String> ALERT_GAUGES = Set.of(
             "argosy.client.connections",
@@ -188,7 +188,7 @@ public final class BrokerMetrics {
     /**
      * Registers the Raft gauges.
      *
-     * @param peers the configured peers, used until the replica belongs to a group
+     * @param peers the configured peers, used until this replica has joined a Raft group
      * @return a task to run twice a second, which samples the log end for follower lag and tracks membership changes
      */
     public Runnable raft(Supplier<RaftStatus> status, Collection<ReplicaId> peers) {

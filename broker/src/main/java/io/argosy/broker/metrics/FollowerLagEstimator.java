@@ -8,8 +8,8 @@ import java.util.Deque;
 import java.util.Iterator;
 
 /**
- * Estimates follower lag in seconds, on the leader. The lag is the time since the leader's last log index was equal to
- * the follower's current one. The leader samples its last index periodically, which limits the resolution. Thread-safe.
+ * Estimates follower lag in seconds, on the leader. The lag is how long ago the leader's log ended where the follower's
+ * log ends now. The leader samples its last index periodically, which limits the resolution. Thread-safe.
  */
 final class FollowerLagEstimator {
 

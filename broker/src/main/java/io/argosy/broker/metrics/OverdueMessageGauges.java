@@ -20,8 +20,8 @@ final class OverdueMessageGauges {
     static final int PARKED_MAX = 10_000;
 
     /**
-     * How far before the previous result a scan of the state store starts. Because of clock skew, a newly stored
-     * message may be due this much earlier than the local time.
+     * Each scan of the state store starts this long before the time at which the previous scan found its first message.
+     * The margin allows for clock skew, which can make a new message due earlier than that.
      */
     private static final long CLOCK_SKEW_MILLIS = 60_000;
 

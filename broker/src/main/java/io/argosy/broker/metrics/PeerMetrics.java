@@ -34,7 +34,7 @@ final class PeerMetrics implements Runnable {
     /**
      * Registers the initial gauges.
      *
-     * @param configured the peers to report until the replica belongs to a group
+     * @param configured the peers to report until this replica has joined a Raft group
      */
     PeerMetrics(
             MeterRegistry registry,

@@ -24,10 +24,7 @@ public final class AccessAuditor {
 
     private static final Duration AGAIN = Duration.ofHours(1);
 
-    /**
-     * How often to scan for audit events that are old enough to be forgotten, so that they no longer suppress
-     * duplicates.
-     */
+    /** How often to clean up the in-memory list of recent audit events, which is used to suppress duplicates. */
     private static final Duration LOOK = Duration.ofMinutes(1);
 
     /**
@@ -63,9 +60,11 @@ public final class AccessAuditor {
         private Optional<Long> fullMillis = Optional.empty();
 
         /**
-         * Registers an audit event and returns the caller's number of events in the last hour. Returns 0 if the event
-         * must be dropped as a duplicate or because of a rate limit, and {@link #FULL} if it is the first to exceed the
-         * limit for all callers together.
+         * Counts an audit event against the rate limits.
+         *
+         * @return the caller's number of events in the last hour, if the event is accepted. A result of 0 means that
+         *     the event is a duplicate or exceeds a limit, and must be dropped. The first event over the limit for all
+         *     callers together gets {@link #FULL} instead of 0.
          */
         int add(EventKey note, long millis) {
             if (Math.abs(millis - lookedMillis) >= LOOK.toMillis()) {

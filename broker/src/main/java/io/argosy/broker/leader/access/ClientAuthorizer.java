@@ -55,8 +55,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private volatile List<String> managedByAll = List.of();
 
     /**
-     * For each user who has both an old and a new secret during a rotation, the last time that a client signed a
-     * request to this replica with the old one.
+     * The time at which each user's old secret last signed a request to this replica. A user has both an old and a new
+     * secret while the secret is being rotated.
      */
     private final Map<String, Long> olderSecretNanos = new ConcurrentHashMap<>();
 
@@ -148,9 +148,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Marks the identity as blocked if the client is anonymous, connects from another machine, and such clients are not
-     * allowed. The identity carries this flag because the request may be forwarded to the leader, which does not know
-     * where it came from.
+     * Marks an anonymous client from another machine as blocked, unless the configuration allows such clients. The mark
+     * is part of the identity because the request may be forwarded to the leader, which cannot see where it came from.
      */
     private AuthenticationResult blockIfRemote(AuthenticationResult identity, boolean elsewhere) {
         return openToEverybody || !elsewhere || identity.isKnown() ? identity : identity.denyRemote();
@@ -201,9 +200,11 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Identifies the client like {@code identify}, but also accepts the signature of a RocketMQ remoting request that a
-     * name server has forwarded. Such a signature has no timestamp and could be replayed. Use this method only for a
-     * topic route lookup, or if the caller verifies that the request matches the signed bytes.
+     * Identifies the client like {@code identify}, but also accepts a second kind of signature: that of a RocketMQ
+     * remoting request which a name server has forwarded.
+     *
+     * <p>Such a signature has no timestamp and could be replayed. This method is therefore safe in only two cases: the
+     * request merely looks up a topic's route, or the calling code verifies that the request matches the signed bytes.
      */
     public AuthenticationResult identifyRelayed(ClientHeaders headers) {
         return RemotingSignature.of(headers)
@@ -324,8 +325,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         }
         Caller caller = new Session(headers.clientId(), identify(headers), address);
         List<AccessPermission> wanted = new ArrayList<>();
-        // Admin tools declare a special consumer group only to browse messages, so they need no permission on it here.
-        // Receiving messages or committing offsets in that group still requires the permission.
+        // Admin tools declare a special consumer group just to browse messages, which needs no permission on that
+        // consumer group. Receiving messages or committing offsets with it still does.
         if (!claim.group().isEmpty() && !ResourceNames.isToolGroup(claim.group())) {
             wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
         }
@@ -376,8 +377,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Returns an error if a client with this identity can have no permission at all, for example because its user is
-     * unknown or disabled. Call this before allocating any state for the client.
+     * Returns an error if the client would be denied every operation, for example because its user is unknown or
+     * disabled. Call this before allocating any state for the client.
      */
     public Optional<BrokerError> identityError(AuthenticationResult identity) {
         if (identity.isRemoteDenied()) {

@@ -17,9 +17,9 @@ public final class ClusterSettingsConverter {
     private ClusterSettingsConverter() {}
 
     /**
-     * Returns whether a version stamp of the cluster settings is well formed. It must have a cluster ID, a positive era
-     * (epoch), a positive version number, and the name of the home group, which is the broker group that accepts
-     * changes to the settings.
+     * Returns whether a version stamp of the cluster settings is well formed. It needs a cluster ID, a positive era
+     * (epoch) and a positive version number. It must also name the broker group that accepts changes to the settings
+     * (the "home").
      */
     public static boolean isValid(SettingsStamp stamp) {
         return stamp.getClusterId().size() == CLUSTER_BYTES

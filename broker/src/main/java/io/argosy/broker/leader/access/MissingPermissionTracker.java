@@ -92,8 +92,8 @@ public final class MissingPermissionTracker {
     }
 
     /**
-     * Returns the auditor that records the message reads, denied requests and failed logins of admin callers. Their
-     * permissions are enforced whatever the access control mode is.
+     * Returns the auditor that records the message reads, denied requests and failed logins of admin callers. Unlike
+     * clients, admin callers have their permissions enforced in every access control mode.
      */
     public AccessAuditor operators() {
         return operators;

@@ -142,8 +142,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private volatile boolean consumed;
 
     /**
-     * Tests, for a consumer group and a topic, whether members that use RocketMQ's remoting protocol are reading the
-     * topic. While they are, members that use other protocols receive nothing from that topic.
+     * Tests whether a consumer group is reading a topic through remoting, RocketMQ's older TCP protocol. While it is,
+     * its members that use other protocols receive nothing from that topic.
      */
     private volatile BiPredicate<String, String> readElsewhere = (group, topic) -> false;
 
@@ -158,8 +158,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final ByteBudget parkingSlots;
 
     /**
-     * Returns the name under which a client is recorded as the holder of the messages delivered to it. The name is the
-     * user plus the client ID, or only the client ID if the cluster's feature level does not support user names here.
+     * Returns the client name to record in a lease, which says who has received a message. The name is the user plus
+     * the client ID. It is only the client ID while the cluster's feature level is too low for user names in leases.
      */
     String holder(Caller caller) {
         return parts.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
@@ -244,12 +244,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Moves time forward for an application's test, so that unacknowledged messages become due for redelivery as if
-     * that time had passed. After an ordinary jump of the wall clock, their leases would keep their remaining duration
-     * instead. Thread-safe.
+     * Simulates the passing of time in an application's test, so that unacknowledged messages become due for
+     * redelivery. Moving the wall clock is not enough, because the broker compensates for clock jumps. Thread-safe.
      *
-     * @param moveClock advances the wall clock; runs on the event loop, so that the clock and the leases change
-     *     atomically
+     * @param moveClock advances the wall clock; runs on the event loop, so that the clock and the redelivery times
+     *     change atomically
      */
     public CompletableFuture<Void> skipTime(Duration time, Runnable moveClock) {
         return CompletableFuture.runAsync(
@@ -273,8 +272,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Sets the predicate that tells whether members of a consumer group are reading a topic through RocketMQ's remoting
-     * protocol. While they are, that group's receive requests for the topic return no messages.
+     * Sets the predicate that tells whether a consumer group is reading a topic through RocketMQ's remoting protocol.
+     * While it is, its receive requests over other protocols return no messages from that topic.
      */
     public void yieldToRemoting(BiPredicate<String, String> others) {
         readElsewhere = others;
@@ -297,10 +296,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Stores a consumer group's start offsets in these topics now, if the group is configured to start at the latest
-     * message and has no offsets yet. A RocketMQ SimpleConsumer polls the cluster's broker groups one at a time.
-     * Without this call, it would miss the messages that arrive here before its first poll of this broker group.
-     * Thread-safe.
+     * Stores a consumer group's start offsets in these topics now, instead of at its first poll. Affects only a
+     * consumer group that starts at the latest message and has no offsets yet. Thread-safe.
+     *
+     * <p>A RocketMQ SimpleConsumer polls the cluster's broker groups one at a time, so its first poll may arrive here
+     * late. Without this call, it would miss the messages that were stored before that poll.
      */
     public void fixStartOffsets(String group, Set<String> topics) {
         if (!policies.startsAtLatest(group)) {
@@ -447,8 +447,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     /**
      * Restores a deleted consumer group under the given name. Like {@link #deleteGroup}, this is rejected while a
-     * consumer is long polling in a group of that name. A successful outcome carries an {@link UndoWindow.Result}.
-     * Thread-safe.
+     * consumer is long polling under that name. A successful outcome carries an {@link UndoWindow.Result}. Thread-safe.
      */
     public void undeleteGroup(int groupId, String name, UndoWindow.Action step, Consumer<Outcome<?>> answer) {
         long now = parts.clock().millis();
@@ -460,11 +459,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Discards the in-memory state of the consumer group, and proposes a log command that deletes the group or replaces
-     * it with a restored one.
+     * Deletes a consumer group or replaces it with a restored one. Discards its in-memory state, and then proposes the
+     * command to the Raft log.
      *
-     * @param command builds the log command. Its argument is a new value of the counter that is embedded in receipt
-     *     handles.
+     * @param command builds that command. Its argument is a fresh value of the increasing counter that is embedded in
+     *     receipt handles.
      */
     private void replaceGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> answer) {
         asLeader(answer, () -> {
@@ -528,9 +527,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Resets a consumer group's offsets in a topic, after the group's outstanding progress updates are committed.
-     * Delivery from the topic to the group is suspended in the meantime. If the outcome is {@code Busy}, the reset is
-     * retried and still takes effect unless the leader changes. Thread-safe.
+     * Resets a consumer group's offsets in a topic. Delivery is suspended first, and the reset waits until earlier
+     * acknowledgements and other progress updates are committed. The outcome {@code Busy} is not final: the reset is
+     * retried, and takes effect unless the leader changes. Thread-safe.
      *
      * @param offsets the new offsets by queue ID
      */
@@ -562,9 +561,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private void proposeSeek(
             GroupTopicKey key, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         long handlesFrom = term.nextNonce();
-        // In a FIFO topic, messages that consumers are processing keep their leases across an offset reset, to preserve
-        // ordering. This requires a minimum feature level, because older brokers would mistake these leftover leases
-        // for valid ones.
+        // In a FIFO topic, an offset reset must not break ordering. Messages that consumers are still processing
+        // therefore stay marked as in flight (leased). This needs a minimum feature level, because older brokers would
+        // mistake these leftover leases for ordinary ones.
         boolean inOrder = policies.filtersAreKept()
                 && parts.topics().topic(key.topicId()).filter(TopicView::isFifo).isPresent();
         Map<Integer, QueueProgress> before = parts.applied().copyOf(key.group(), key.topicId());
@@ -801,9 +800,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Runs periodic maintenance. Among other things, it makes unacknowledged messages available for redelivery if their
-     * consumer is gone. This catches consumers that left before this replica became the leader, for which it received
-     * no notification.
+     * Runs periodic maintenance, such as making the unacknowledged messages of departed consumers available for
+     * redelivery. A departure normally triggers that at once. But this replica was not notified of consumers that left
+     * before it became the leader.
      */
     private void sweep() {
         Set<String> clients = new TreeSet<>();

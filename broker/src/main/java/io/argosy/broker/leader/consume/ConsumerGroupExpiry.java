@@ -19,11 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires consumer groups that have had no client and no offset change for a configured period. Once a group has
- * expired, its unread messages no longer prevent retention from deleting messages when the log is full.
+ * Expires consumer groups that have had no client and no offset change for a configured period. Retention may then
+ * delete their unread messages when the log is full.
  *
- * <p>An expired group is also deleted, but only if a returning consumer could not notice. That is the case if an
- * operator has not configured the group, and retention has already deleted all messages that the group received.
+ * <p>An expired consumer group is also deleted if a returning consumer could not notice the difference. This requires
+ * that no operator has configured it, and that retention has already deleted all messages that it received.
  *
  * <p>Each replica measures inactivity from its own start, so a leader change does not restart the period. Only one
  * thread may call {@link #check}.
@@ -34,8 +34,10 @@ public final class ConsumerGroupExpiry {
     private static final long CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * A consumer group's last observed activity: the number of changes to its stored state so far, and the time when it
-     * last changed or had a client.
+     * A consumer group's last observed activity.
+     *
+     * @param changes how often its stored state has changed so far
+     * @param nanos when that state last changed, or when the consumer group last had a client
      */
     private record LastActivity(long changes, long nanos) {}
 
@@ -76,7 +78,7 @@ public final class ConsumerGroupExpiry {
         this.notActiveNanos = nanoClock.getAsLong();
     }
 
-    /** Returns whether the group has been inactive for the expiry period. Thread-safe. */
+    /** Returns whether the consumer group has been inactive for the configured expiry period. Thread-safe. */
     public boolean isExpired(String group) {
         return expired.contains(group);
     }
@@ -126,8 +128,8 @@ public final class ConsumerGroupExpiry {
         }
         if (!groups.settings(group).hasEffect(clock.millis()) && !groups.consumedRetained(group)) {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
-            // Restart the group's inactivity period, because the deletion below is rejected if a consumer arrives just
-            // now.
+            // Restart the consumer group's inactivity period, in case the deletion below fails because a consumer has
+            // just connected.
             used.remove(group);
             deletion.accept(group);
         }

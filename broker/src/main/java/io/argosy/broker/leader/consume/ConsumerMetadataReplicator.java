@@ -86,8 +86,8 @@ public final class ConsumerMetadataReplicator {
     }
 
     /**
-     * Sets the value of a metadata record. The record is attributed to {@code user}, which matters when the replicated
-     * table is full and must choose whose records to evict. Has no effect on a follower.
+     * Sets the value of a metadata record. Has no effect on a follower. The record counts against {@code user}: a full
+     * table evicts from the user with the most records.
      */
     public void put(String user, UUID digest, long value) {
         synchronized (this) {

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 final class LeasedMessageLoader {
 
     /**
-     * The size above which a message is sent in a response of its own. RocketMQ's Node.js client, and its Go client up
-     * to 5.1.2, discard the whole response if one message exceeds 4 MiB, so such a message must not take others with
-     * it. The 1 KiB margin covers the metadata that the broker adds to a message.
+     * The size above which a message is sent in a response of its own. Some RocketMQ clients (Node.js, and Go up to
+     * 5.1.2) discard a whole response if one message in it exceeds 4 MiB. The other messages in that response would be
+     * discarded too. The 1 KiB margin covers the metadata that the broker adds to a message.
      */
     private static final int SHARED_BYTES_MAX = (4 << 20) - 1024;
 
@@ -96,8 +96,8 @@ final class LeasedMessageLoader {
     }
 
     /**
-     * Returns the messages before the first oversized one, because an oversized message must be sent in a response of
-     * its own. If the response is still empty and the list starts with an oversized message, returns only that message.
+     * Returns the leading messages of the list that may share a response. An oversized message needs a response of its
+     * own, so the result ends before it. If it comes first and the response is still empty, it is returned alone.
      */
     private static List<StoredMessage> together(List<StoredMessage> messages, boolean first) {
         for (int i = 0; i < messages.size(); i++) {

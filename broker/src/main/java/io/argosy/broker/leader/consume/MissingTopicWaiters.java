@@ -26,8 +26,8 @@ final class MissingTopicWaiters {
     private static final Logger log = LoggerFactory.getLogger(MissingTopicWaiters.class);
 
     /**
-     * The maximum number of distinct nonexistent topics for which a waiting consumer is logged. Each topic is logged
-     * once, because nothing else would reveal a mistyped topic name.
+     * The broker logs once per topic that a consumer is waiting for a nonexistent topic, because nothing else would
+     * reveal a mistyped name. This is the maximum number of topics that it logs.
      */
     private static final int NAMED_MAX = 1000;
 

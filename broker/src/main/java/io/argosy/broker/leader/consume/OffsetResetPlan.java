@@ -31,15 +31,15 @@ import java.util.TreeMap;
 record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
 
     /**
-     * When an offset reset skips messages that consumers are still processing, at most this many of them keep their
-     * leases. The limit exists because these leases must fit in the same log entry as the reset.
+     * An offset reset may skip messages that consumers are still processing. This is the maximum number of them that
+     * stay marked as in flight (leased). Their leases must fit in the same log entry as the reset.
      */
     static final int SKIPPED_MAX = 8192;
 
     /**
-     * When an offset reset skips a message that a consumer is still processing, the message keeps its lease only if it
-     * is at most this many offsets before the new offset. The limit exists because the state store needs one bit for
-     * each offset in between.
+     * An offset reset may skip a message that a consumer is still processing. The message stays marked as in flight
+     * only if it is at most this many offsets before the new position. The distance is limited because the state store
+     * needs one bit for each offset in between.
      */
     static final long SPAN_MAX = 1 << 26;
 

@@ -57,9 +57,9 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
     }
 
     /**
-     * Returns the change of consumer progress for an offset commit by a RocketMQ remoting consumer. If the consumer
-     * group has also consumed the queue with per-message acknowledgements, the change moves that position to the
-     * committed offset too.
+     * Converts an offset commit of a RocketMQ remoting consumer into a change of its consumer group's progress. The
+     * consumer group may also have a second position in the queue, from consumers that acknowledge single messages. If
+     * so, the change moves both positions to the committed offset.
      */
     private ProgressChange movedTo(GroupQueueKey queue, long offset) {
         Optional<QueueProgress> opened =
@@ -80,8 +80,8 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
         GroupTopicKey key = new GroupTopicKey(queue.group(), queue.topicId());
         if (!(change instanceof ProgressChange.PullCommitted)
                 && consuming.term().isLoaded(key)) {
-            // Reload the group's in-memory delivery state, so that its consumers that acknowledge individual messages
-            // also continue at the committed offset.
+            // Reload the consumer group's in-memory delivery state. Members that acknowledge single messages then also
+            // continue at the committed offset.
             consuming.term().reopen(key);
         }
         consuming.whenCommitted(completion, () -> completion.complete(EmptyResult.DONE));

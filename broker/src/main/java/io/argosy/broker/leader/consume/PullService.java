@@ -269,9 +269,9 @@ final class PullService implements PullByOffsetApi {
                             .filter(message -> message.isFor(group) && !isRetryOfOthers(message))
                             .toList();
             if (messages.isEmpty()) {
-                // Nothing in the scanned range can be returned, so move past it. Its messages did not match the filter,
-                // were re-published from a dead-letter queue for another consumer group only, or were just deleted by
-                // retention.
+                // The scanned range has no message for this consumer, so move past it. Each message either failed the
+                // filter, was just deleted by retention, or is a dead-letter retry that is addressed to another
+                // consumer group.
                 from = Math.max(from, sight.end());
                 if (consuming.loop().nanoTime() - pollUntilNanos >= 0) {
                     memory.release();

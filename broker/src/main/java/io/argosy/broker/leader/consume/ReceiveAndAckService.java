@@ -188,10 +188,10 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
     }
 
     /**
-     * Fails the request because its receipt handle is invalid. The client drops the message on this error, so any
-     * future leader must also consider the handle invalid. An earlier try of this request may have invalidated the
-     * handle by a change that is still uncommitted. The error is therefore sent only after all outstanding changes are
-     * committed and the leadership is confirmed.
+     * Fails the request because its receipt handle is invalid. The client drops the message on this error, so the
+     * verdict must survive a leader change. It might not: an earlier try of this request may have used up the handle,
+     * and that change may be uncommitted. The error is therefore sent only after all outstanding changes are committed
+     * and a quorum has confirmed the leadership.
      */
     private void rejectHandle(PendingRequest completion) {
         Runnable reject =
@@ -246,9 +246,8 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
         long invisibleMillis = askedMillis;
         if (handle.autoRenew()) {
             room.subscription.held.nacked(handle);
-            // Use no retry delay after the last delivery attempt, because the message goes to the dead-letter queue
-            // next. Use none either while delivery to the whole consumer group is throttled because of repeated
-            // failures.
+            // Skip the retry delay in two cases. After the last delivery attempt, the message goes straight to the
+            // dead-letter queue. And while the whole consumer group keeps failing, its delivery is already throttled.
             invisibleMillis = room.backoff.isActive() || room.subscription.held.isLast(handle)
                     ? 0
                     : consuming
@@ -278,8 +277,8 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
                 onceConfirmed(() -> completion.complete(EmptyResult.DONE), completion);
                 return;
             }
-            // Hide the message during the move without replacing its receipt handle, so that the client can retry with
-            // the same handle after a leader change.
+            // Hide the message from other consumers while it moves to the dead-letter queue. Keep its receipt handle,
+            // so that the client can retry with that handle after a leader change.
             Lease lease = room.subscription.held.keep(handle, consuming.holder(context), now + FORWARD_MILLIS);
             GroupQueueKey queue = new GroupQueueKey(target.group, target.topic.topicId(), handle.queueId());
             Consumer<String> done = problem -> {
@@ -302,9 +301,9 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
         } else if (outcome instanceof Outcome.NotLeader) {
             completion.notLeader();
         } else {
-            // The change may or may not be committed, so fail the request instead of retrying it at the next leader. If
-            // it was committed, the client's receipt handle has been replaced by one that the client never received,
-            // and a retry would be rejected as invalid.
+            // The visibility change may or may not be committed. If it was, it has replaced the client's receipt
+            // handle, and the next leader would reject a retry with the old handle. So fail the request instead of
+            // retrying it.
             completion.reject(
                     ErrorCode.HA_NOT_AVAILABLE, outcome.isBusy() ? LOG_BUSY : "leadership changed, outcome unknown");
         }

@@ -58,9 +58,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The maximum long-poll time of a RocketMQ SimpleConsumer while a broker group is being emptied for removal from
-     * the cluster. One broker group then often has no messages while another has a backlog, so the consumer should
-     * quickly move on to the next.
+     * The maximum long-poll time of a RocketMQ SimpleConsumer while some broker group is being drained for removal. The
+     * consumer polls the broker groups one at a time. During a drain, one of them is often empty while another has a
+     * backlog, so the consumer should move on quickly.
      */
     private static final long DRAINING_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -231,8 +231,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         if (handOut.isEmpty()) {
             if (consuming.term().consumers().isInTrial(clientId)) {
-                // The broker is testing whether a suspected poison message crashes this consumer, and gives it no other
-                // suspected message until that test ends. Check again soon.
+                // This consumer is already processing a message that is suspected of crashing consumers. It gets only
+                // one such message at a time, so check again soon.
                 opened.retrySoon();
             }
             if (opened.backoff.isActive()) {
@@ -276,9 +276,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             leaseMillis = consuming.policies().ackTimeout(group, topic.isFifo()).toMillis();
         }
         long nonce = consuming.term().nextNonce();
-        // This key identifies the receive request in the leases that it creates. For a push consumer that sent no
-        // attempt ID, use the unique nonce instead, because a key of 0 would mean that the consumer is known to have
-        // received the messages.
+        // The leases store this key to identify the request that created them. A key of 0 means "the consumer is known
+        // to have received the messages". A push consumer that sent no attempt ID would get 0, so use the unique nonce
+        // as its key.
         long key = attemptKey == 0 && autoRenew ? nonce : attemptKey;
         return new SubscriptionDispatcher.LeaseRequest(
                 messagesMax, clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
@@ -424,10 +424,11 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void respond(LeasedBatch handOut, LeasedMessageLoader loaded) {
         if (!loaded.all().allMatch(message -> message.isFor(group))) {
-            // Some of the leased messages were re-published from a dead-letter queue for another consumer group only,
-            // and this group must skip them. Undo all the leases and send nothing yet. Otherwise the client could
-            // confirm a lease that also covers the skipped messages. If a failover then lost the skip, they would block
-            // later messages with the same ordering key until that lease times out.
+            // Some of the messages are dead-letter retries that are addressed to another consumer group, and must be
+            // skipped. Send nothing yet, and undo the leases (in-flight markers) of the whole batch.
+            //
+            // Otherwise the client could confirm a lease that also covers the skipped messages. If a failover then lost
+            // the skip, they would count as in flight, and block their ordering keys until the lease expires.
             memory.release();
             consuming.loop().execute(() -> revoke(handOut, Optional.of(loaded), false));
             return;
@@ -537,8 +538,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Runs the action on the consumer group's reloaded delivery state, after an offset reset or a topic change has
-     * closed the state that this request was using. The request's message leases are still valid in the reloaded state.
+     * Reloads the consumer group's in-memory delivery state and runs the action on it. This is needed when an offset
+     * reset or a topic change has discarded the state that this request was using. The messages that were leased to
+     * this request remain leased to it.
      */
     private void enterAgain(Runnable action, Runnable notLeader) {
         LeaderSubscriptions term = consuming.term();
@@ -554,9 +556,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Makes the messages in an offset range available again because they were leased but not included in the response.
-     * If the response to a retry of the same request may have delivered them, their leases are only shortened instead
-     * of undone.
+     * Frees messages that were reserved (leased) for a response but not included in it. Normally their leases are
+     * undone. But the client may have retried the request and received them in the second response. In that case the
+     * leases are only shortened.
      */
     private void leftOut(ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
         if (undone) {

@@ -25,8 +25,8 @@ public final class RecreatedTopicOffsetGuard {
     private static final long REDIRECTED = 1L << 32;
 
     /**
-     * The placeholder for a client's last offset in a deleted topic when that offset is unknown. Offsets are not
-     * replicated by this class, so a new leader must assume that it could have any value.
+     * Stands for "unknown" as a client's last offset in a deleted topic. That offset is not replicated, so a new leader
+     * must assume the highest possible value.
      */
     private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
 
@@ -96,8 +96,8 @@ public final class RecreatedTopicOffsetGuard {
         }
 
         /**
-         * Returns whether the client's last read was in a since-deleted topic of the same name and ended at this
-         * offset. If so, the offset is meaningless in the current topic.
+         * Returns whether the offset belongs to a deleted topic of the same name. That is assumed if the client's last
+         * read was in that topic and ended at this offset.
          */
         boolean isOfDeletedTopic(long offset) {
             return last().filter(last -> last.topicId != topicId && last.contains(offset))
@@ -105,9 +105,9 @@ public final class RecreatedTopicOffsetGuard {
         }
 
         /**
-         * Returns whether an offset that the client commits belongs to a deleted topic of the same name. This can
-         * happen even after the client has started to read the recreated topic, because RocketMQ's LitePullConsumer
-         * repeats its old commit until it has polled a new message.
+         * Returns whether a committed offset belongs to a deleted topic of the same name. Such a commit can arrive even
+         * after the client has started to read the new topic. RocketMQ's LitePullConsumer repeats its old commit until
+         * it has polled a new message.
          */
         boolean isStaleCommit(long offset) {
             return last().filter(last -> last.topicId != topicId
@@ -131,10 +131,10 @@ public final class RecreatedTopicOffsetGuard {
         }
 
         /**
-         * Records that an offset commit of this client was accepted. If the topic was deleted and recreated, an offset
-         * above 0 shows that the client has switched to the new topic. Later commits are then rejected only if they
-         * match the offsets that the client is known to have reached in the deleted topic, which a slow consumer thread
-         * can still commit.
+         * Records that an offset commit of this client was accepted. After a topic was deleted and recreated, a commit
+         * above 0 shows that the client has switched to the new topic. A slow thread of the client may still commit an
+         * old offset. From now on, a commit counts as old only if the client is known to have reached that offset in
+         * the deleted topic.
          */
         void committed(long offset) {
             last().filter(last -> offset > 0 && last.topicId == topicId && last.redirected)

@@ -7,8 +7,8 @@ import io.argosy.broker.state.queue.StoredMessage;
 import java.util.OptionalLong;
 
 /**
- * Coordinates the pulls and offset commits of a consumer that uses RocketMQ's remoting protocol with those of the other
- * members of its consumer group. Thread-safe.
+ * Coordinates pulls and offset commits among the members of a consumer group that use remoting, RocketMQ's older TCP
+ * protocol. Thread-safe.
  */
 public interface RemotingPullCoordinator {
 
@@ -46,9 +46,6 @@ public interface RemotingPullCoordinator {
         return own;
     }
 
-    /**
-     * Records that a pull has returned the queue's messages up to, but not including, {@code nextOffset} to a consumer
-     * of the group.
-     */
+    /** Records that a consumer has pulled the queue's messages up to, but not including, {@code nextOffset}. */
     default void pulled(GroupQueueKey queue, long nextOffset) {}
 }

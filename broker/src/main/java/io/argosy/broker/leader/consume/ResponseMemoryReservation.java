@@ -19,8 +19,8 @@ final class ResponseMemoryReservation {
             "the memory for responses is exhausted by responses that clients have not read; try again";
 
     /**
-     * A response initially reserves at most the free response memory divided by this number, because many responses are
-     * loaded concurrently.
+     * One response initially reserves at most 1/16 of the free response memory, because many responses are loaded
+     * concurrently.
      */
     private static final int FREE_PARTS = 16;
 

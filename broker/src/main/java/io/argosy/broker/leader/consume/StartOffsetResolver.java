@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Decides at which offset a pull consumer or RocketMQ remoting consumer starts in a queue for which its consumer group
- * has no committed offset.
+ * Chooses where a consumer starts to read a queue if its consumer group has no committed offset there. Applies to pull
+ * consumers and to consumers that use RocketMQ's remoting protocol.
  */
 final class StartOffsetResolver {
 
@@ -27,14 +27,14 @@ final class StartOffsetResolver {
     private final ConsumeService service;
 
     /**
-     * The (consumer group, topic) pairs for which the group subscribed before the topic existed. Such a group starts at
-     * the topic's first message, even if it is configured to start at the latest.
+     * The (consumer group, topic) pairs whose subscription came before the topic existed. They start at the topic's
+     * first message, even if configured to start at the latest.
      */
     private final PerUserLruCache<Boolean> awaited = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
 
     /**
-     * For each consumer group and topic, the time when the group's RocketMQ remoting consumers first read the topic.
-     * Present only if that happened while this replica was the leader.
+     * The time when each consumer group first read each topic through RocketMQ's remoting protocol. Known only if that
+     * happened while this replica was the leader.
      */
     private final PerUserLruCache<Long> beganMillis = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
 
@@ -60,9 +60,9 @@ final class StartOffsetResolver {
     }
 
     /**
-     * If a consumer group is configured to start at the latest message and has never read the topic, commits the end
-     * offset of every queue as its start position. Then runs the action on a worker thread. Because all queues are
-     * committed together, a queue without an offset must have been added to the topic later.
+     * Commits the current end of every queue as the consumer group's start position, and then runs the action on a
+     * worker thread. The commit is made only if the consumer group starts at the latest message and has never read the
+     * topic. It covers all queues at once, so a queue that later has no offset must be new.
      */
     void commitIfLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
@@ -102,9 +102,11 @@ final class StartOffsetResolver {
     }
 
     /**
-     * Chooses the start offset for a RocketMQ remoting consumer in a queue that has no committed offset and whose first
-     * messages were deleted by retention. Returns the oldest retained offset if the consumer must start there, or empty
-     * if the client's own start setting applies. Runs on a worker thread.
+     * Chooses where a RocketMQ remoting consumer starts in a queue that has no committed offset. This matters if
+     * retention has already deleted the queue's first messages. Runs on a worker thread.
+     *
+     * @return the oldest retained offset if the consumer must start there; empty if the client's own start setting
+     *     applies
      */
     OptionalLong oldestIfWanted(GroupQueueKey queue) {
         ConsumerGroupTable applied = service.parts().applied();
@@ -115,8 +117,8 @@ final class StartOffsetResolver {
         if (!begun) {
             beganMillis.put(key, service.nowMillis());
         }
-        // Find out when the consumer group began to read the topic. Having offsets in other queues is not enough to
-        // start this queue at its oldest message: that message must also have been stored after this time.
+        // Find out when the consumer group began to read the topic. If this queue's oldest message was stored after
+        // that time, the consumer group must not miss it, and starts there.
         long since = beganMillis.get(key).orElseGet(() -> applied.createdMillis(queue.group()));
         boolean wanted = oldest > 0
                 && (applied.settings(queue.group()).start().isPresent()

@@ -21,7 +21,10 @@ import java.util.function.Function;
  */
 public record CommandProposer(RaftNode raft, CommandProposer.Results results, BackupFence fence) {
 
-    /** Creates a proposer that is never fenced. */
+    /**
+     * Creates a proposer that ignores backup hand-overs. The other constructor takes a fence, which rejects commands
+     * once a standby broker group starts to take over.
+     */
     public CommandProposer(RaftNode raft, Results results) {
         this(raft, results, new BackupFence("", () -> BackupState.Mode.OFF));
     }

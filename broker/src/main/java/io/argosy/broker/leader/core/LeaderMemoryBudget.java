@@ -7,16 +7,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the estimated heap usage of the leader's in-memory state that grows with in-flight messages and backlogs. When
- * a reservation fails, the requesting component rejects its request, waits or retries later. The memory is divided into
- * categories ({@link Use}). Each category may take at most half of the total, so that it cannot starve the others.
- * Within a category, one user may hold at most as many bytes as are still free (ADR 33). Thread-safe.
+ * Limits the heap that the leader uses to track in-flight messages and backlogs. Components reserve estimated sizes.
+ * When a reservation fails, the component rejects its request, waits or retries later. Thread-safe.
+ *
+ * <p>The memory is divided into categories ({@link Use}). Each may take at most half of the total, so that it cannot
+ * starve the others. Within a category, one user may hold at most as many bytes as are still free (ADR 33).
  */
 public final class LeaderMemoryBudget {
 
     /**
-     * The leader's in-memory state may use the maximum heap size divided by this number. Client requests and responses
-     * have a separate limit, also a quarter of the heap.
+     * The leader's in-memory state may use a quarter of the maximum heap size. Client requests and responses have a
+     * separate limit of another quarter.
      */
     private static final int HEAP_PARTS = 4;
 
@@ -25,9 +26,9 @@ public final class LeaderMemoryBudget {
         /** Messages that were delivered and are not yet acknowledged. */
         HELD_MESSAGES("held_messages"),
         /**
-         * The failure reasons that consumers reported for messages that await redelivery. This category has a lower
-         * limit than the others, because it grows together with {@link #HELD_MESSAGES}, and the two would otherwise
-         * take all the memory.
+         * The error texts that consumers reported for messages that await redelivery. This category has a lower limit
+         * than the others. It grows together with {@link #HELD_MESSAGES}, and the two could otherwise take all the
+         * memory.
          */
         FAILURE_TEXTS("failure_texts", 8),
         /**

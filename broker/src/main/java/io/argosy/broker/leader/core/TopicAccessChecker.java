@@ -55,8 +55,8 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer access)
             });
         }
         access.require(caller, use.action, Resource.TOPIC, name);
-        // Check whether the topic is enabled for reading or writing only after the permission check, because this error
-        // would reveal to an unauthorized client that the topic exists.
+        // This check of the topic's read and write switches must follow the permission check. Otherwise its error would
+        // reveal to an unauthorized client that the topic exists.
         topic.ifPresent(found -> requireOpen(found, use));
         return topic;
     }

@@ -103,8 +103,8 @@ public final class DeadLetterMover {
     }
 
     /**
-     * The failure reason that is passed to {@link MoveRequest#onDone} if an operator tries to move a message that
-     * another request has just changed, or that retention has deleted.
+     * The error text for an operator's attempt to move a message that another request has just changed, or that
+     * retention has deleted. It is passed to {@link MoveRequest#onDone}.
      */
     static final String CONFLICT = "another request changed this message concurrently";
 
@@ -272,8 +272,8 @@ public final class DeadLetterMover {
             EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
             Optional<TopicView> topic = letters.or(() -> leases.topics().topic(destination(dead, message)));
             if (topic.isEmpty() && destination(dead, message).equals(ResourceNames.RETRY_PREFIX + owner(dead))) {
-                // The message goes back to the consumer group's retry topic, which does not exist yet, so create it. An
-                // ordered RocketMQ remoting consumer dead-letters messages without ever creating that topic.
+                // The message goes back to the consumer group's retry topic, so create that topic first. It can be
+                // missing because ordered RocketMQ remoting consumers dead-letter messages without ever creating it.
                 createAndMove(dead, destination(dead, message));
                 return;
             }
@@ -305,9 +305,9 @@ public final class DeadLetterMover {
     }
 
     /**
-     * Skips a message instead of dead-lettering it, because it was re-published from a dead-letter queue for another
-     * consumer group only. This group can have a lease on such a message if a previous leader failed before it could
-     * skip the message.
+     * Skips a message instead of dead-lettering it, because it is addressed to another consumer group. An operator
+     * re-published it from that group's dead-letter queue. It can be marked as in flight here if the previous leader
+     * failed just before skipping it.
      */
     private void skip(MoveRequest dead) {
         update(dead, held -> held.skip(dead.queue.queueId(), dead.offset));

@@ -25,7 +25,7 @@ public interface DeadLetterOperations {
      * A page of the dead-letter messages in one queue.
      *
      * @param next the offset at which the next page starts
-     * @param ends the end offset of each queue; empty if the group has no dead-letter topic
+     * @param ends the end offset of each queue; empty if the consumer group has no dead-letter topic
      * @param problem the reason why the messages could not be read; empty on success
      */
     record DeadLetterPage(boolean leading, List<DeadLetterRef> letters, long next, List<Long> ends, String problem) {}
@@ -78,7 +78,7 @@ public interface DeadLetterOperations {
     enum MoveStatus {
         DONE,
         NOT_LEADING,
-        /** There is no such message, or the group never read the topic. */
+        /** There is no such message, or the consumer group has never read the topic. */
         NOT_FOUND,
         REFUSED
     }

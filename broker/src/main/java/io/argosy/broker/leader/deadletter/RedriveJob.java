@@ -29,13 +29,14 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Redrives dead-letter messages, which means re-publishing them to their original topics. An internal consumer group on
- * the dead-letter topic records which messages are done. A single log entry both appends a message to its original
- * topic and acknowledges it for that group, so each message is moved exactly once, even if the job is interrupted. Runs
- * on the event loop.
+ * Redrives dead-letter messages, which means re-publishing them to their original topics. Runs on the event loop.
  *
- * <p>Messages with the same message group (ordering key) are moved one at a time. If one fails, the later messages with
- * that key stay in the dead-letter queue.
+ * <p>The job reads the dead-letter topic as an internal consumer group. One log entry both re-publishes a message and
+ * acknowledges it in the dead-letter topic. Each message is therefore moved exactly once, even if the job is
+ * interrupted.
+ *
+ * <p>Messages with the same ordering key are moved one at a time. If one fails, the later messages with that key stay
+ * in the dead-letter queue.
  */
 public final class RedriveJob {
 

@@ -34,12 +34,13 @@ public record ConsumeConfig(int spanMax, int leasesMax, int parkedPerKeyMax, int
      */
     static final Duration BUSY_TIMEOUT = Duration.ofMillis(2500);
 
-    /** How long after a consumer has gone away its unacknowledged messages become available to other consumers. */
+    /**
+     * The delay between a consumer's departure and the redelivery of its unacknowledged messages to other consumers.
+     */
     public static final Duration RELEASE_DELAY = Duration.ofSeconds(1);
 
     /**
-     * How long before the client's deadline a long poll is answered at the latest, so that the response arrives in
-     * time.
+     * A long poll is answered at least this long before the client's deadline, so that the response arrives in time.
      */
     public static final Duration RESPONSE_MARGIN = Duration.ofMillis(500);
 

@@ -128,9 +128,9 @@ public final class ConsumerCrashTracker {
     }
 
     /**
-     * Forgets consumers that disconnected a while ago and have no unacknowledged messages. Call it periodically.
-     * Consumers are not forgotten immediately, because their message count is briefly 0 while their consumer group's
-     * delivery state is being reloaded.
+     * Forgets consumers that disconnected a while ago and have no unacknowledged messages. Call it periodically. A
+     * count of 0 messages alone is not enough: the count also drops to 0 briefly while a consumer group's delivery
+     * state is reloaded.
      */
     public void forgetEnded() {
         long nowNanos = loop.nanoTime();

@@ -30,8 +30,8 @@ public record DeliverySettingsResolver(
     }
 
     /**
-     * Returns whether the cluster's feature level allows consumers to extend the lease on a message, and to acknowledge
-     * a message after its lease has expired. If so, any future leader supports both too.
+     * Returns whether consumers may extend the time to acknowledge a message, and may acknowledge it late. This depends
+     * on the cluster's feature level, so any future leader supports both too.
      */
     public boolean hasAckTimeouts() {
         return ackTimeouts.getAsBoolean();

@@ -24,8 +24,8 @@ public final class FailingConsumerBackoff {
     private static final Logger log = LoggerFactory.getLogger(FailingConsumerBackoff.class);
 
     /**
-     * The number of distinct messages that must fail, without a success in between, before delivery to a consumer group
-     * is slowed down. This keeps a few poison messages from stalling the whole group.
+     * The number of distinct messages that must fail in a row before delivery to a consumer group is slowed down. A few
+     * poison messages therefore cannot trigger the slowdown.
      */
     private static final int MESSAGES_MIN = 5;
 
@@ -42,17 +42,18 @@ public final class FailingConsumerBackoff {
     public static final long TRIAL_MILLIS = 10_000;
 
     /**
-     * A failing consumer group gets only an occasional test message. For this long, the next one is offered only to
-     * consumers that have not had one yet, so that the consumers take turns.
+     * A consumer group that fails on every message gets only an occasional test message. Its consumers should take
+     * turns, so each test message is reserved for this long for consumers that have not had one yet.
      */
     private static final long KEPT_MILLIS = 1_000;
 
     private static final int ROUND_MAX = 256;
 
     /**
-     * Limits how fast test messages accumulate for a failing consumer group that is already at its limit of
-     * unacknowledged messages. Each new test message takes memory, so the wait before the next one is the duration of
-     * the outage so far divided by this number. That allows under 700 messages in three days, and 1,200 in a year.
+     * Limits the memory that test messages use during a long outage of a consumer group. Each never-delivered test
+     * message adds one more unacknowledged message. Beyond the limit on such messages, the wait before the next one is
+     * the length of the outage so far, divided by this number. The total then stays under 700 messages in three days,
+     * and under 1,200 in a year.
      */
     private static final int NEW_TRIAL_PARTS = 100;
 
@@ -76,7 +77,7 @@ public final class FailingConsumerBackoff {
     private final Set<FailedMessage> failed = new HashSet<>();
 
     /**
-     * The consumers that have recently been sent a message to test whether the failing group has recovered. Consumers
+     * The consumers that recently got a message to test whether their failing consumer group has recovered. Consumers
      * take turns, so that one broken consumer does not get all test messages.
      */
     private final Set<String> round = new HashSet<>();
@@ -88,7 +89,7 @@ public final class FailingConsumerBackoff {
     private boolean refused;
     private volatile Optional<BackoffStatus> waiting = Optional.empty();
 
-    /** @param enabled whether the group's current settings allow a backoff */
+    /** @param enabled whether the consumer group's settings allow delivery to be slowed down while all messages fail */
     FailingConsumerBackoff(
             String group, String topic, BooleanSupplier enabled, LongSupplier steadyMillis, InstantSource clock) {
         this.group = group;
@@ -176,16 +177,16 @@ public final class FailingConsumerBackoff {
     }
 
     /**
-     * Returns whether the next message that tests the failing consumer group may be one that was never delivered, even
-     * if the group is already at its limit of unacknowledged messages.
+     * Returns whether a failing consumer group may get a never-delivered message to test its recovery. If so, the
+     * message may exceed the consumer group's limit on unacknowledged messages.
      */
     boolean mayHoldOneMore() {
         return steadyMillis.getAsLong() >= nextNewMillis;
     }
 
     /**
-     * Records that a consumer was given a message to test whether the failing group has recovered, and schedules the
-     * next such test.
+     * Records that a consumer got a message to test whether its failing consumer group has recovered. Also schedules
+     * the next test.
      *
      * @param isNew whether the message is delivered for the first time
      */
@@ -203,8 +204,8 @@ public final class FailingConsumerBackoff {
     }
 
     /**
-     * Records that a message that was selected for delivery was not sent after all. If it was meant to test whether the
-     * failing consumer group has recovered, the next test may start immediately.
+     * Records that a message selected for delivery was not sent after all. It may have been the occasional test message
+     * for a failing consumer group, so allow the next test immediately.
      */
     void trialUnused() {
         nextTrialMillis = Math.min(nextTrialMillis, steadyMillis.getAsLong() - KEPT_MILLIS);

@@ -42,14 +42,13 @@ final class FifoDeliveryScheduler {
     static final int WINDOW = 32;
 
     /**
-     * The maximum number of undelivered offsets that are kept in memory for one message group (ordering key) when its
-     * offsets are refilled from the queue's index. It equals the most messages that fit in one response.
+     * The maximum number of undelivered offsets that are cached per ordering key when the cache is refilled from the
+     * queue's index. A response holds at most this many messages, too.
      */
     static final int WINDOW_MAX = 1024;
 
     /**
-     * The search of the queue for deliverable messages pauses once this many message groups (ordering keys) are known
-     * to have a message ready.
+     * The scheduler stops reading ahead in the queue once this many ordering keys have a message ready for delivery.
      */
     private static final int FREE_ENOUGH = 1024;
 
@@ -184,8 +183,8 @@ final class FifoDeliveryScheduler {
 
     private final Deque<PendingGroup> free = new ArrayDeque<>();
     /**
-     * The message groups (ordering keys) whose in-memory list of next offsets is used up although they have more
-     * undelivered messages. The queue's index must be read again to refill those lists.
+     * The ordering keys whose cached offsets are used up, although they have more undelivered messages. The queue's
+     * index must be read again to refill their caches.
      */
     private final Set<PendingGroup> drained = new LinkedHashSet<>();
 
@@ -250,12 +249,12 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Decides whether the message groups (ordering keys) of more messages must be looked up in the queue's index. If
-     * so, returns the offset range to look up; the caller passes the result to {@link #scanned}.
+     * Returns the next range of offsets whose ordering keys must be looked up in the queue's index, or empty if no
+     * lookup is needed now. The caller does the lookup and passes the result to {@link #scanned}.
      *
      * @param base the offset below which all messages are acknowledged
-     * @param further whether to look further even though enough groups are ready for delivery, because a consumer's
-     *     filter matches none of them
+     * @param further whether to read ahead even though enough messages are ready, because a consumer's filter matches
+     *     none of them
      */
     Optional<ScanRange> scan(long base, long limit, boolean further) {
         if (scan.isPresent()) {
@@ -374,10 +373,10 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Refills a message group's in-memory list of next offsets with one offset that a repeated read of the queue's
-     * index has found.
+     * Adds an offset to an ordering key's cached list of undelivered offsets. The list is bounded, so it is refilled by
+     * rereading the queue's index.
      *
-     * @param from the offset at which that read started. If the group's list ends before this offset, nothing is added,
+     * @param from the offset at which the rereading started. If the list ends before this offset, nothing is added,
      *     because messages in between could be missed.
      */
     private void foundAgain(int hash, long offset, long from, int windowMax) {
@@ -431,8 +430,9 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Finds the newest message that is next in line in an unblocked message group (ordering key) and whose offset
-     * passes the predicate. Makes that group the next one to be delivered, and returns the message's offset.
+     * Selects the newest deliverable message whose offset passes the predicate, and returns that offset. A message is
+     * deliverable if it is the next one for its ordering key and that key is not blocked. The key moves to the front of
+     * the delivery order.
      */
     OptionalLong newestFirst(LongPredicate such) {
         Optional<PendingGroup> newest = free.stream()
@@ -523,8 +523,8 @@ final class FifoDeliveryScheduler {
             }
             reclassify(group);
         } else if (unknown.remove(offset)) {
-            // The message was in flight with an unknown ordering key. Only release its memory: if an earlier index
-            // lookup found the message, it is still in its group's list of offsets to deliver.
+            // This in-flight message's ordering key was never resolved, so only release its memory. If an earlier index
+            // lookup found the message, it is still listed for delivery under its key.
             memory.release(OUT_BYTES);
         }
     }
@@ -550,8 +550,9 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Updates the status of a message group (ordering key) after its messages have changed. The group is queued for
-     * delivery, is marked as needing more offsets from the queue's index, or is forgotten if it has no messages left.
+     * Updates the status of a message group (the messages with one ordering key) after it has changed. With cached
+     * offsets, it is queued for delivery. If its remaining offsets are only in the queue's index, it is marked for a
+     * refill. With no messages left, it is forgotten.
      */
     private void reclassify(PendingGroup group) {
         group.prune();

@@ -7,10 +7,11 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The offsets of the messages in one queue that match one consumer filter, as far as the queue has been scanned
- * ({@link #end}). Acknowledged offsets are dropped to save memory. If no connected consumer uses the filter, its
- * matches only serve to decide which messages may be skipped, and are dropped once that is decided. Used on the event
- * loop only.
+ * The offsets in one queue whose messages match one consumer filter. Covers the part of the queue that has been scanned
+ * so far ({@link #end}). Acknowledged offsets are dropped to save memory. Used on the event loop only.
+ *
+ * <p>A filter stays in effect for a while after its last consumer has left. Its matches then only keep messages from
+ * being skipped, and are dropped once that decision is made.
  */
 final class FilterMatchOffsets {
 

@@ -74,9 +74,9 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     @Override
     public Optional<SubscriptionFilters.ActiveFilters> activeFilters(Collection<MessageFilter> askedNow) {
         if (group.startsWith(ResourceNames.REDRIVE_PREFIX)) {
-            // This is the internal consumer group that tracks the re-publishing (redrive) of dead-letter messages.
-            // Report no filters, so that no message is skipped: those that one redrive's filter excludes must remain
-            // for later redrives.
+            // This internal consumer group tracks which dead-letter messages were re-published. Report no filters for
+            // it, so that no message is skipped. A message that one re-publish command filters out must remain
+            // available for the next.
             return Optional.empty();
         }
         reevaluateSoon();

@@ -46,8 +46,8 @@ public final class LeaderSubscriptions {
     private static final long BARRIER_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * How often waiting receive requests are retried while they are blocked by a condition whose end triggers no event,
-     * such as a paused consumer group or a memory shortage.
+     * How often blocked receive requests are retried when no event will wake them. For example, nothing signals the end
+     * of a consumer group's pause or of a memory shortage.
      */
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -107,8 +107,8 @@ public final class LeaderSubscriptions {
         private Optional<EventLoop.Timer> expiry = Optional.empty();
         private long expiryMillis = Long.MAX_VALUE;
         /**
-         * The number of unacknowledged messages at the time of the last logged warning that delivery to this consumer
-         * group is stalled; 0 if none was logged yet.
+         * The consumer group's number of unacknowledged messages when the "delivery suspended" warning was last logged;
+         * 0 if it was never logged.
          */
         private int fullAt;
 
@@ -202,9 +202,9 @@ public final class LeaderSubscriptions {
         }
 
         /**
-         * Schedules another try of the long-polling requests while delivery is slowed down because the consumer group
-         * fails on every message. The try runs when the group may get its next test message, or sooner, in case an
-         * operator has disabled the slowdown.
+         * Schedules a retry of the waiting receive requests of a consumer group that fails on every message. Such a
+         * consumer group gets only an occasional test message, and the retry runs when the next one is due. It runs
+         * earlier if that is far off, because an operator may disable the slowdown meanwhile.
          */
         public void awaitTrial() {
             long nanos = TimeUnit.MILLISECONDS.toNanos(backoff.untilTrialMillis());
@@ -265,8 +265,8 @@ public final class LeaderSubscriptions {
     private long term;
     private long beganMillis;
     /**
-     * The time until which this leader extends the renewable leases that an earlier leader granted, because consumers
-     * could not renew them during the election.
+     * Consumers cannot renew their message leases during a leader election. A new leader therefore extends the
+     * renewable leases that it inherits until this time.
      */
     private long graceEndMillis;
 
@@ -278,8 +278,8 @@ public final class LeaderSubscriptions {
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
     private final Map<Integer, Set<ActiveSubscription>> byTopic = new HashMap<>();
     /**
-     * For each consumer group and topic, the state that must last for the whole Raft term. The map is concurrent
-     * because other threads read from it whether delivery to a group is slowed down.
+     * The state of each consumer group and topic that must last for the whole Raft term. The map is concurrent because
+     * other threads read the backoff status from it.
      */
     private final Map<GroupTopicKey, SubscriptionTermState> histories = new ConcurrentHashMap<>();
 
@@ -444,9 +444,9 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Marks messages as received by their push consumers if they were sent so long ago that a lost response would have
-     * been noticed. A later disconnection then no longer causes their early redelivery. Call this method every few
-     * seconds.
+     * Marks messages as received if they were sent to a push consumer long enough ago. A lost response would have been
+     * noticed by now. If the consumer disconnects later, these messages are not redelivered early. Call this method
+     * every few seconds.
      */
     public void confirmOldLeases() {
         subscriptions.values().forEach(room -> room.subscription.held.pushLeases.confirmOld());
@@ -458,9 +458,9 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Reloads a consumer group's delivery state for a topic after it was discarded, for example by an offset reset.
-     * Recently delivered messages can be marked as received only while that state is in memory, and a busy consumer may
-     * not poll soon enough to reload it.
+     * Reloads a consumer group's delivery state for a topic after it was discarded, for example by an offset reset. The
+     * state must be in memory so that recently sent messages can be marked as received. The next poll would reload it
+     * too, but a busy consumer may not poll soon enough.
      */
     private void openToConfirm(GroupTopicKey key, SubscriptionTermState history) {
         boolean hasLeases = applied.copyOf(key.group, key.topicId).values().stream()
@@ -485,8 +485,8 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Re-evaluates for each consumer group whether delivery is slowed down because all its messages fail, so that
-     * operators see the current status even while no consumer polls. Call this method every few seconds.
+     * Updates each consumer group's backoff status, which says whether delivery is slowed down because all messages
+     * fail. Operators then see the current status even while no consumer polls. Call this method every few seconds.
      */
     public void refreshBackoffs() {
         histories.values().forEach(history -> history.backoff.isActive());
@@ -618,8 +618,8 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Resumes the suspended delivery of a topic to a consumer group, but first keeps waiting if the Raft log was too
-     * busy to commit the outstanding progress updates. A request that ran before that commit would load outdated
+     * Resumes delivery of a topic to a consumer group once its outstanding progress updates are committed. If the Raft
+     * log was too busy to commit them, this method waits again. Resuming earlier would let a request load outdated
      * offsets.
      */
     public void resumeOnceStored(GroupTopicKey key, CommandProposer.Outcome<?> outcome) {
@@ -712,8 +712,8 @@ public final class LeaderSubscriptions {
         if (policies.filtersAreKept()
                 && progress.values().stream().anyMatch(QueueProgress::opened)
                 && applied.keptFilters(key.group, key.topicId).isEmpty()) {
-            // Filters are stored only once some consumer of a group uses one. This group has read the topic but has no
-            // stored filter, so its consumers must have subscribed to all messages.
+            // Filters are stored only once some member of a consumer group uses one. This consumer group has read the
+            // topic but has no stored filter, so its members must have subscribed to all messages.
             filterLooks.askedForAll();
         }
         LeaseTable.ProgressJournal journal = (queue, change) -> {
@@ -756,8 +756,8 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Applies a consumer group's limit on delivery attempts, and dead-letters messages that reach it. There is no limit
-     * for a group that is consuming a dead-letter topic.
+     * Applies a consumer group's limit on delivery attempts, and dead-letters messages that reach it. Messages in a
+     * dead-letter topic have no such limit.
      */
     private final class GroupAttemptLimit implements LeaseTable.AttemptLimit {
 
@@ -787,13 +787,15 @@ public final class LeaderSubscriptions {
         List<QueueSnapshot> found = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             long end = context.queueMessages().maxOffset(topic.topicId(), queueId);
-            // An empty queue normally needs no start offset for this consumer group yet, with two exceptions. First, a
-            // topic that keeps unread messages does so only for groups that have an offset. Second, if the group starts
-            // at the latest message, a future leader would otherwise choose a later start and skip messages.
+            // An empty queue normally needs no start offset for this consumer group yet. There are two exceptions. A
+            // topic that retains unread messages does so only for consumer groups that have an offset. And if the
+            // consumer group starts at the latest message, a future leader would choose a later start and skip
+            // messages.
             if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == FullLogPolicy.REFUSE) {
                 long start = latest ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
-                // If the group's pull consumers have committed an offset in this queue, do not start before it.
+                // If pull consumers of this consumer group have committed an offset in this queue, do not start before
+                // it.
                 found.add(new QueueSnapshot(
                         queueId, known, end, Math.max(start, known.pullOffset().orElse(0))));
             }

@@ -11,8 +11,8 @@ import java.time.InstantSource;
 import java.util.concurrent.Executor;
 
 /**
- * The dependencies that the code for message delivery and dead-lettering shares, such as the event loop, the Raft node
- * and the replicated consumer group state.
+ * The shared dependencies of message delivery and dead-lettering, such as the event loop, the Raft node and the
+ * replicated state of consumer groups.
  */
 public record LeaseContext(
         RaftNode raft,

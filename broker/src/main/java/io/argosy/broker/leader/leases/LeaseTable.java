@@ -33,9 +33,9 @@ public final class LeaseTable {
     public static final int BYTES = 300;
 
     /**
-     * A failed delivery that is not the message's fault, such as a clean consumer shutdown, normally does not count
-     * toward the message's attempt limit. Once a message has had this many such failures, they count too. Otherwise a
-     * message that makes every consumer shut down would never be dead-lettered.
+     * The number of failed deliveries per message that are excused because they were not the message's fault, such as a
+     * clean consumer shutdown. Further failures count toward the message's attempt limit. Otherwise a message that
+     * makes every consumer shut down would never be dead-lettered.
      */
     private static final int EXCUSED_MAX = 5;
 
@@ -46,8 +46,8 @@ public final class LeaseTable {
     private static final int REPEATS_MAX = 5;
 
     /**
-     * The redelivery delay for messages that a client has repeatedly failed to receive although it retried its request.
-     * The delay lets later messages be delivered first.
+     * The redelivery delay for messages that a client has repeatedly requested again but apparently never received. The
+     * delay lets later messages be delivered first.
      */
     private static final long NEVER_ARRIVED_MILLIS = 10_000;
 
@@ -314,8 +314,8 @@ public final class LeaseTable {
     }
 
     /**
-     * Ends a stale lease, which is one that was granted before an offset reset and was kept only to block later
-     * messages with the same ordering key. The message is then acknowledged if the reset skipped it, and otherwise
+     * Ends the lease of a message that was delivered before an offset reset. The lease was kept only to block later
+     * messages with the same ordering key. If the reset skipped the message, it is now acknowledged. Otherwise it is
      * redelivered.
      */
     void endStale(UnackedMessage delivery) {
@@ -394,9 +394,9 @@ public final class LeaseTable {
                 Lease lease = known.lease.visibleAt(claim.visibleAtMillis());
                 handOut.add(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, lease));
             } else if (known.lease.autoRenew()) {
-                // This message does not fit in the response to the retried request. Shorten its lease instead of
-                // redelivering it at once, because the retry may be a delayed duplicate and the consumer may already be
-                // processing the message.
+                // The client retried its receive request, and this message does not fit in the second response. The
+                // first response may have arrived after all, so the consumer may be processing the message. Shorten its
+                // lease instead of redelivering it at once.
                 pushLeases.leftOut(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, known.lease), nowMillis);
             } else {
                 undo(known.queue.ref.queueId(), known.offset, 1, known.lease);
@@ -429,9 +429,8 @@ public final class LeaseTable {
     }
 
     /**
-     * Marks the messages that an earlier leader sent to RocketMQ SimpleConsumers as possibly never received, because
-     * that leader's responses may have been lost. If their leases expire, that does not count as a failed delivery
-     * attempt.
+     * Marks the messages that an earlier leader sent to RocketMQ SimpleConsumers as possibly lost in the leader change.
+     * If such a message is not acknowledged in time, that does not count as a failed delivery attempt.
      */
     void doubtEarlierLeaders(long beganMillis) {
         index.unexpired(known -> !consumers.isOfThisTerm(known.lease)
@@ -455,9 +454,9 @@ public final class LeaseTable {
     }
 
     /**
-     * Validates a receipt handle that a consumer presents, for example in an acknowledgement. If the message was
-     * delivered before an offset reset, this also ends its leftover lease, because the consumer has now finished with
-     * the message.
+     * Validates a receipt handle that a consumer presents, for example in an acknowledgement. A handle from before an
+     * offset reset is invalid, but shows that the consumer has finished with the message. The message's leftover lease
+     * is then ended.
      */
     public HandleStatus use(ReceiptHandle handle, long nowMillis) {
         followClock(nowMillis);
@@ -504,9 +503,9 @@ public final class LeaseTable {
         if (lease.isPresent() && lease.get().nonce() == handle.nonce()) {
             return lease.get().visibleAtMillis() > nowMillis ? HandleStatus.VALID : HandleStatus.INVALID;
         }
-        // Accept a receipt handle that is newer than the lease on record, because the leader that issued it may have
-        // failed before it replicated that lease (design decision D20). "Newer" is decided by nonce and not by attempt
-        // number, because every delivery gets a higher nonce but not every delivery counts as an attempt.
+        // The receipt handle may be newer than the lease on record, if the previous leader failed before it replicated
+        // the new lease. Accept such a handle (design decision D20). Compare nonces, which increase with every
+        // delivery. Attempt numbers would not work, because some deliveries do not count as attempts.
         boolean unheardOf = lease.map(Lease::nonce).orElse(0L) < handle.nonce();
         return unheardOf && inItsTime ? HandleStatus.VALID : HandleStatus.INVALID;
     }
@@ -549,7 +548,7 @@ public final class LeaseTable {
     }
 
     /**
-     * Counts a push consumer's negative acknowledgement toward the detection of consumer groups that fail on every
+     * Records a push consumer's negative acknowledgement, in order to detect a consumer group that fails on every
      * message. The caller must then schedule the redelivery with {@link #changeVisibility}.
      */
     public void nacked(ReceiptHandle handle) {
@@ -694,9 +693,8 @@ public final class LeaseTable {
     }
 
     /**
-     * Marks a message as acknowledged in the leader's memory, after a log entry that acknowledges it or moves it into
-     * or out of the dead-letter queue has been committed. This applies even if the message was redelivered in the
-     * meantime.
+     * Marks a message as acknowledged in the leader's memory, even if it has been redelivered meanwhile. Called after
+     * the commit of a log entry that acknowledges the message, such as a move into or out of the dead-letter queue.
      */
     public void moved(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);
@@ -708,8 +706,8 @@ public final class LeaseTable {
     }
 
     /**
-     * Acknowledges a message without delivering it, because it was re-published from a dead-letter queue for another
-     * consumer group only. This counts as neither a success nor a failure of this group's consumers.
+     * Acknowledges a message without delivering it, because it is a dead-letter retry that is addressed to another
+     * consumer group. This counts as neither a success nor a failure.
      */
     public void skip(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);

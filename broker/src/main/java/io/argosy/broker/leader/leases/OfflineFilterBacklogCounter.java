@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the unacknowledged messages that a consumer group keeps for message filters that no connected consumer uses,
- * so that operators can see this backlog. It reads this replica's copy of the replicated state. Used by one thread at a
- * time.
+ * Counts the backlog of message filters whose consumers have all disconnected, so that operators can see it. Messages
+ * that match such a filter are kept in case a consumer returns. Reads this replica's copy of the replicated state. Used
+ * by one thread at a time.
  */
 public final class OfflineFilterBacklogCounter {
 

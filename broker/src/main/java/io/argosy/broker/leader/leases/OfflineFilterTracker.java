@@ -14,26 +14,26 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks the message filters that one consumer group used for one topic but that no connected consumer uses any more
- * (absent filters). Such a filter stays in effect for a while, so that the messages that match it are not skipped.
+ * Tracks the message filters of one consumer group and topic whose consumers have all disconnected. Such a filter stays
+ * in effect for a while, so that matching messages are kept in case a consumer returns.
  *
- * <p>So that the next leader knows the filters, each is replicated when it is first used, when its use ends, and
- * periodically in between. Nothing is replicated while no consumer of the group uses a filter. Runs on the event loop.
+ * <p>The next leader must know the filters too. Each is therefore replicated when it is first used, when its use ends,
+ * and periodically in between. Nothing is replicated for a consumer group that uses no filters. Runs on the event loop.
  */
 final class OfflineFilterTracker {
 
     /**
-     * The initial delay before an attempt to replicate a consumer's filter is repeated. By then, the previous attempt
-     * has been committed or lost. The delay doubles each time, because the replicated state holds a limited number of
-     * filters and may never accept this one.
+     * The initial delay between attempts to replicate a consumer's filter. It is long enough for the previous attempt
+     * to be committed or lost. The replicated state holds a limited number of filters and may never accept this one, so
+     * the delay doubles each time.
      */
     private static final long RETRY_MILLIS = TimeUnit.SECONDS.toMillis(2);
 
     private static final long RETRY_MILLIS_MAX = TimeUnit.HOURS.toMillis(1);
 
     /**
-     * An unused message filter stays in effect for a configured period. While a filter is in use, its time of last use
-     * is replicated this many times per such period.
+     * A message filter expires a configured period after its last use. While the filter is in use, its "last used" time
+     * is replicated this many times per period.
      */
     private static final int REFRESHES = 24;
 

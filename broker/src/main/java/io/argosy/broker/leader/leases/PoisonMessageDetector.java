@@ -66,9 +66,9 @@ final class PoisonMessageDetector {
     }
 
     /**
-     * Returns whether the message may be delivered to the consumer now. A message that is suspected of crashing
-     * consumers may be delivered only if it is {@code chosen} and the consumer has no other suspected message. The
-     * consumer is then watched for a crash.
+     * Returns whether the message may be delivered to the consumer now. Only messages that are suspected of crashing
+     * consumers are restricted. Such a message must be the {@code chosen} one, and the consumer must have no other
+     * suspect. If it is allowed, the consumer is then watched for a crash.
      *
      * @param chosen the suspected message that {@link #next} selected for this consumer
      */

@@ -37,8 +37,8 @@ public final class ProgressReplicator {
     private static final int CHANGES_PER_ENTRY = 20_000;
 
     /**
-     * A progress change that includes a consumer's failure reason counts as this many changes toward the limit per log
-     * entry, because the reason can be up to 900 bytes long.
+     * A log entry holds a limited number of progress changes. A change that includes a consumer's error text counts as
+     * this many, because the text can be up to 900 bytes long.
      */
     private static final int FAILURE_WEIGHT = 10;
 
@@ -215,9 +215,9 @@ public final class ProgressReplicator {
     }
 
     /**
-     * Returns the index at which to split the progress changes between this log entry and the next. The split is moved
-     * earlier if it would separate an offset reset from the following changes to the same queue, because they must be
-     * committed atomically.
+     * Returns the index at which to split the progress changes between this log entry and the next. An offset reset and
+     * the following changes to the same queue must be committed atomically. If the split would separate them, it is
+     * moved to before the reset.
      */
     private static int endOfEntry(List<QueueChange> changes, int fitting) {
         GroupQueueKey queue = changes.get(fitting).queue();

@@ -81,8 +81,9 @@ public final class PushLeaseAdjuster {
     }
 
     /**
-     * Marks messages as received by their push consumers if they were sent so long ago that a lost response would have
-     * been noticed. A later disconnection then no longer shortens their leases. Call this method every few seconds.
+     * Marks messages as received if they were sent to a push consumer long enough ago. A lost response would have been
+     * noticed by now. If the consumer disconnects later, these messages are not redelivered early. Call this method
+     * every few seconds.
      */
     void confirmOld() {
         long nowNanos = consumers.nanoTime();
@@ -91,9 +92,8 @@ public final class PushLeaseAdjuster {
     }
 
     /**
-     * Returns when each recently delivered message that may not have reached its consumer was sent, keyed by the nonce
-     * (ID) of its lease. These times exist only in memory, so the caller must save them before it discards the lease
-     * table.
+     * Returns the send times of recent deliveries that may not have reached their consumers, by lease nonce (ID). These
+     * times exist only in memory, so the caller must save them before it discards the lease table.
      */
     Map<Long, Long> deliveryNanos() {
         return index.unexpired(known -> known.lease.isUnconfirmed()).stream()
@@ -130,8 +130,8 @@ public final class PushLeaseAdjuster {
     }
 
     /**
-     * Shortens the leases of messages that were in the first response to a receive request, but did not fit into the
-     * response to its retry. The consumer may never have received them, so they should be redelivered soon.
+     * Makes messages due for early redelivery because they may never have reached the consumer. They were in the first
+     * response to a receive request. The client then retried the request, and they did not fit in the second response.
      */
     public void leftOut(LeasedBatch.LeasedRange slice, long nowMillis) {
         held.followClock(nowMillis);

@@ -39,23 +39,23 @@ public final class QueueDeliveryState {
     /** Whether this queue is in the dispatcher's round-robin list of queues that may have messages to deliver. */
     boolean listed;
     /**
-     * The offset below which every message that matches no consumer's filter has already been skipped. It is reset when
-     * the consumer group's set of filters changes, which {@link #generation} detects.
+     * The offset up to which messages that match no consumer's filter have been skipped. It is reset when the consumer
+     * group's filters change, which {@link #generation} detects.
      */
     long settled;
 
     int generation;
     /**
-     * In a FIFO topic, the offset up to which messages have been tested against the filters of the connected consumers
-     * ({@link #present}). A message below it that matches none of them does not block later messages with the same
-     * ordering key.
+     * The offset up to which a FIFO queue's messages have been tested against the connected consumers' filters
+     * ({@link #present}). A tested message that matches no filter is set aside, so that it does not block its ordering
+     * key.
      */
     long asideBelow;
 
     List<FilterMatchOffsets> present = List.of();
     /**
-     * The lowest unacknowledged offset at the time when the search for messages that match the consumers' filters was
-     * last started. It prevents starting that search twice for the same offset.
+     * The queue's lowest unacknowledged offset when the last search for filter matches started. This prevents a second
+     * search from the same offset.
      */
     long evaluatedAt = -1;
     /**
@@ -100,8 +100,8 @@ public final class QueueDeliveryState {
     }
 
     /**
-     * Returns whether the given filter is new and may therefore match messages that were set aside because no connected
-     * consumer's filter matched them.
+     * Returns whether messages that were set aside must be tested against this filter. They were set aside because they
+     * matched no connected consumer's filter, but a new filter may match them.
      */
     boolean isAsideFor(MessageFilter filter) {
         return asideBelow > 0 && present.stream().noneMatch(ahead -> ahead.filter.equals(filter) && !ahead.isDropped());

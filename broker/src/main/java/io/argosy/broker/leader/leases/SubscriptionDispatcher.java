@@ -63,8 +63,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * The number of unacknowledged messages that a consumer group may always have in a topic, even if other groups have
-     * exhausted the leader's memory for tracking them.
+     * The number of unacknowledged messages that a consumer group may always have in a topic. This holds even if other
+     * consumer groups have used up the leader's memory for tracking such messages.
      */
     public static final int IN_FLIGHT_MIN = 64;
 
@@ -78,8 +78,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private final SubscriptionFilters.FilterEnvironment environment;
     private final Deque<QueueDeliveryState> ring = new ArrayDeque<>();
     /**
-     * Whether the last {@link #take} delivered fewer messages than the backlog would allow, because the leader had no
-     * memory to track messages further ahead in a queue.
+     * Whether the last {@link #take} was cut short by memory: the queue had more messages, but the leader had no memory
+     * to track them.
      */
     private boolean backlogLimited;
 
@@ -139,8 +139,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Handles a message whose delivery has failed: makes it available for redelivery, or skips it if it no longer
-     * matches the filter of any consumer in the group.
+     * Handles a message whose delivery has failed. Makes it available for redelivery, or skips it if no member of the
+     * consumer group has a matching filter any more.
      */
     @Override
     public void onRedeliverable(UnackedMessage delivery) {
@@ -156,9 +156,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Frees memory if the memory for tracking out-of-order acknowledgements is exhausted. If the queue's oldest
-     * unacknowledged messages were skipped by an offset reset but are still with consumers, this stops waiting for
-     * those consumers and acknowledges the messages.
+     * Frees memory when the memory for tracking out-of-order acknowledgements is exhausted. An offset reset may have
+     * skipped messages that consumers are still processing, and the broker normally waits for those consumers. If such
+     * messages are the oldest in the queue, this method acknowledges them instead.
      */
     private void forgetSkipped(QueueDeliveryState queue) {
         while (held.isAckMemoryFull()) {
@@ -175,7 +175,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return !ring.isEmpty();
     }
 
-    /** Returns whether any consumer of the group uses a filter. */
+    /** Returns whether any member of the consumer group uses a message filter. */
     boolean isSelective() {
         return selection.isSelective();
     }
@@ -188,7 +188,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return capacity() <= 0;
     }
 
-    /** The reason why a group receives no new messages although it has a backlog. */
+    /** The reason why a consumer group receives no new messages although it has a backlog. */
     public enum StallReason {
         NONE("there is none"),
         HOLDS_ALL_IT_MAY("it has reached its limit of in-flight messages"),
@@ -231,9 +231,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Returns how many more messages may be delivered for the first time. A consumer group that fails on every message
-     * may occasionally get one new test message beyond its limit of unacknowledged messages. Otherwise a group that has
-     * only poison messages outstanding could never recover.
+     * Returns how many more messages may be delivered for the first time, given the limit on unacknowledged messages. A
+     * consumer group that fails on every message occasionally gets one new message beyond that limit. Otherwise it
+     * could never recover if all its outstanding messages are poison messages.
      */
     private int capacity(Redelivery again) {
         return again == Redelivery.NONE && backoff.mayHoldOneMore() ? 1 : capacity();
@@ -282,9 +282,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Selects at most one message for a consumer whose group is failing on every message, to test whether the group has
-     * recovered. A message that was never delivered is preferred, because a few poison messages would otherwise be
-     * retried forever.
+     * Selects at most one message to test whether a consumer group that fails on every message has recovered. Prefers a
+     * message that was never delivered, because a few poison messages would otherwise be retried forever.
      */
     private LeasedBatch trial(LeaseRequest claim) {
         if (!backoff.mayTry(claim.clientId)) {
@@ -370,9 +369,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Redelivers one failed message to test whether a failing consumer group has recovered, choosing a different
-     * message each time. Messages that are suspected of crashing consumers take part in this rotation. Their usual
-     * ranking by attempt count would always pick the same one, because these tests do not count as attempts.
+     * Redelivers one failed message to test whether a failing consumer group has recovered. The failed messages take
+     * turns, including those that are suspected of crashing consumers. Suspects are normally ranked by attempt count.
+     * That would always pick the same one here, because these tests do not count as attempts.
      */
     private void giveInTurn(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
         for (Map<Long, UnackedMessage> part :
@@ -446,9 +445,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Selects messages for a receive request from the message groups (ordering keys) that have no message in flight.
-     * Returns true if the response is not full and the consumer's filter rejected some candidates, in which case
-     * searching further in the queue may find more messages.
+     * Selects messages for a receive request, from the ordering keys that have no message in flight.
+     *
+     * @return whether reading further in the queue may help: the response is not full, and the consumer's filter
+     *     rejected some candidates
      */
     private boolean takeFree(
             QueueDeliveryState queue,
@@ -588,9 +588,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Skips old messages that match only the filters of consumers that have left. This happens only if the memory for
-     * tracking out-of-order acknowledgements is exhausted, and keeping these messages would stall delivery from the
-     * queue.
+     * Skips old messages that were kept only for the filters of consumers that have left. This is a last resort. It
+     * happens when the memory for out-of-order acknowledgements is exhausted, and these messages would stall the queue.
      */
     private void freeMemory(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
         long before = Math.min(queue.end - config.spanMax(), judges.decidedByPresent());
@@ -653,9 +652,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Searches further in the queue for messages that match the consumers' filters, once all matches found so far are
-     * acknowledged. The search cannot wait for a receive request, because the remaining messages may match no filter
-     * and must still be skipped.
+     * Resumes the search for messages that match the consumers' filters, once all matches found so far are
+     * acknowledged. This does not wait for a receive request, because messages that match no filter must be skipped
+     * even while nobody polls.
      */
     private void evaluateMore(QueueDeliveryState queue) {
         long base = queue.progress.base();

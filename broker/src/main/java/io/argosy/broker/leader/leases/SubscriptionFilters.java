@@ -14,9 +14,11 @@ import java.util.Set;
  * Tracks the message filters that one consumer group uses for one topic, and which messages of each queue match them.
  * It costs nothing while no client uses a filter. Runs on the event loop.
  *
- * <p>A filter is <i>present</i> while a client uses it, and <i>absent</i> for a configured period after that. A message
- * that matches no present or absent filter is skipped as if it were acknowledged. Any other message waits for a client
- * with a matching filter. A message that matches only absent filters does not block the delivery of later messages.
+ * <p>A filter stays in effect for a configured period after its last client has left, in case that client returns. The
+ * code calls such a filter "absent", and one that is in use "present".
+ *
+ * <p>A message that matches no filter in effect is skipped as if it were acknowledged. Any other message waits for a
+ * client with a matching filter. If that client has left, the waiting message does not block later ones.
  */
 final class SubscriptionFilters {
 
@@ -129,8 +131,8 @@ final class SubscriptionFilters {
     }
 
     /**
-     * The number of offsets that the search for a filter's matching messages may always run ahead of the first
-     * unacknowledged match, even if the leader's memory for such results is exhausted.
+     * The minimum number of offsets that a filter's search may read ahead of its first unacknowledged match. This much
+     * is allowed even if the leader's memory for search results is exhausted.
      */
     private static final int SCAN_SPAN_MIN = 65_536;
 
@@ -219,10 +221,12 @@ final class SubscriptionFilters {
     }
 
     /**
-     * Returns, for each of the consumer group's message filters, the matching offsets found so far in the queue.
-     * Returns empty if the group's filters are unknown. Also continues the search for each filter that has been
-     * searched less far than another. A connected consumer's filter is exempt while it still has undelivered matches,
-     * except in a FIFO topic.
+     * Returns the offsets found so far in the queue that match each of the consumer group's filters. Returns empty if
+     * those filters are unknown.
+     *
+     * <p>Each filter has its own search through the queue, and this method also resumes the searches that lag behind
+     * the others. Outside FIFO topics, a connected consumer's search is not resumed while it still has undelivered
+     * matches.
      */
     Optional<QueueMatches> matches(QueueDeliveryState queue, long limit) {
         ActiveFilters audience = outside.activeFilters(asked.values())

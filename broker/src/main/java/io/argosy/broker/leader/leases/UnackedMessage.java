@@ -22,8 +22,8 @@ final class UnackedMessage {
     Lease lease;
     State state = State.OUT;
     /**
-     * Why the last delivery attempt of this message failed. This is not replicated, so a new leader assumes a timeout
-     * unless the lease has the failure reason from a negative acknowledgement.
+     * Why the last delivery attempt of this message failed. This is not replicated. A new leader assumes a negative
+     * acknowledgement if the lease has an error text, and otherwise a timeout.
      */
     DeliveryFailureKind outcome;
 
@@ -40,8 +40,8 @@ final class UnackedMessage {
     int repeats;
 
     /**
-     * The number of this message's failed deliveries that were not its fault, such as a lost response, and were
-     * therefore exempt from the limit on delivery attempts.
+     * The number of failed deliveries that were not this message's fault, such as a lost response. They do not count
+     * toward the limit on delivery attempts.
      */
     int excused;
 

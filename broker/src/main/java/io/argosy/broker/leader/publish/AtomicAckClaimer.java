@@ -14,8 +14,9 @@ import java.util.function.Consumer;
 public interface AtomicAckClaimer {
 
     /**
-     * Extends the leases of the consumed messages that an atomic send will acknowledge, so that they are not
-     * redelivered in the meantime. The callback runs once the extension is committed or has failed, on any thread.
+     * Keeps consumed messages from being redelivered until an atomic send (a publish plus acknowledgements in one log
+     * entry) has acknowledged them. It does so by extending their leases. The callback runs on any thread, once the
+     * extension is committed or has failed.
      */
     void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> answer);
 

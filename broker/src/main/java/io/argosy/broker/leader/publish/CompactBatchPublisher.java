@@ -49,8 +49,8 @@ public record CompactBatchPublisher(
         implements BatchPublisher {
 
     /**
-     * The size limit for a batch of FIFO messages, measured after the batch is converted to individually encoded
-     * messages. Pull consumers receive such a batch in that larger form, and it must fit in one response.
+     * The size limit for a batch of FIFO messages after it is expanded into individually encoded messages. Pull
+     * consumers receive the batch in that larger form, and it must fit in one response.
      */
     private static final int EXPANDED_BYTES_MAX = 8 << 20;
 
@@ -73,9 +73,11 @@ public record CompactBatchPublisher(
     private static final int PART_BYTES_MAX = 8 << 10;
 
     /**
-     * The maximum total size of the batches that are combined into one Raft log entry. The log's sparse file index has
-     * one position per this many bytes, so a consumer reads about this much from disk for any entry anyway. The limit
-     * also keeps an entry below 65,536 messages, because every body has at least one byte.
+     * The maximum total size of the batches that are combined into one Raft log entry.
+     *
+     * <p>Combining up to this size adds little read cost. The log's file index is sparse, so reading any entry takes
+     * about this many bytes from disk anyway. The limit also keeps an entry below 65,536 messages, because every body
+     * has at least one byte.
      */
     private static final int MULTI_BYTES_MAX = 32 << 10;
 
@@ -92,8 +94,8 @@ public record CompactBatchPublisher(
         boolean hasGroups = CompactBatch.of(payload).hasGroups();
         topics.find(caller, topic, hasGroups ? TopicType.FIFO : TopicType.NORMAL, found -> {
             if (found instanceof Outcome.Done<TopicView> open) {
-                // Reject a batch without ordering keys for a FIFO topic. A batch with ordering keys is checked later,
-                // when its log entry is applied, for whether the keys belong to its queue.
+                // A FIFO topic requires ordering keys, so reject a batch without them. Whether the keys belong to the
+                // batch's queue is checked later, when its log entry is applied.
                 MessageValidator.typeMismatch(false, open.result())
                         .filter(rejection -> !hasGroups)
                         .or(() -> checkDelay(CompactBatch.of(payload)))
@@ -243,9 +245,9 @@ public record CompactBatchPublisher(
     }
 
     /**
-     * Returns a retriable error if the cluster's feature level, as this replica knows it, does not allow the batch's
-     * format version. Clients send version 2 only after some replica has advertised it, so this replica must be a
-     * deposed leader. The error is retriable because the current leader may already have stored the batch.
+     * Returns a retriable error if the batch uses format version 2, but this replica has not seen that version enabled.
+     * Clients use version 2 only after some replica has advertised it, so this replica must be a deposed leader. The
+     * error is retriable because the real leader may already have stored the batch.
      */
     private Optional<BrokerError> checkVersion(CompactBatch batch) {
         return batch.version() == CompactBatch.VERSION
@@ -321,9 +323,9 @@ public record CompactBatchPublisher(
     }
 
     /**
-     * Returns the error for a batch whose sequence number is lower than that of a batch already stored for the same
-     * producer ID and queue. A producer has only one batch in flight per queue, so it sees this error only if another
-     * producer uses the same ID.
+     * Returns the error for an out-of-order batch: the queue already has a higher sequence number from the same
+     * producer ID. A producer has only one batch in flight per queue, so it sees this error only if another producer
+     * uses its ID.
      */
     private static BrokerError overtaken() {
         return new BrokerError(

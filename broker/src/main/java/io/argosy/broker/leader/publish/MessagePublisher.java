@@ -95,9 +95,9 @@ public final class MessagePublisher implements Publisher {
         private final long sender;
 
         /**
-         * The number of queues that the topic's message groups (ordering keys) are hashed over; see
-         * {@link MessageGroupPartitioner}. The response includes it so that the client can batch ordered messages by
-         * queue. It is 0 if such batches are not accepted.
+         * The number of queues that the topic's ordering keys are hashed over; see {@link MessageGroupPartitioner}. The
+         * response reports it so that the client can batch ordered messages by queue. It is 0 if such batches are not
+         * accepted.
          */
         private int groupQueues;
 
@@ -276,8 +276,8 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Returns the batch to add the message to. This is the last batch for the message's queue, so that order is
-         * preserved, or a new batch if there is none or it is full.
+         * Returns the batch to add the message to. To preserve order, only the last batch for the message's queue is
+         * considered. If it is full or missing, a new batch is started.
          */
         private QueueBatch partFor(IncomingMessage message, List<QueueBatch> parts) {
             for (int i = parts.size() - 1; i >= 0; i--) {

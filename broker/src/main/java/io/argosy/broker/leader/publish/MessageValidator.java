@@ -175,8 +175,8 @@ final class MessageValidator {
     }
 
     /**
-     * Returns an error if a FIFO topic gets a message without a message group, or another topic gets a message with
-     * one.
+     * Returns an error if a FIFO topic gets a message without an ordering key (message group), or another topic gets a
+     * message with one.
      */
     static Optional<BrokerError> typeMismatch(boolean hasGroup, TopicView topic) {
         if (hasGroup == topic.isFifo()) {

@@ -37,8 +37,8 @@ import java.util.function.Consumer;
 public final class PublishTopicResolver {
 
     /**
-     * The maximum number of consumer groups whose start offsets are set when a topic is auto-created. It bounds the
-     * cost of the log entry that creates the topic, which writes a row per group and queue.
+     * The maximum number of consumer groups whose start offsets are set when a topic is auto-created. Creating the
+     * topic writes one row per consumer group and queue, so this bounds the cost.
      */
     private static final int READERS_MAX = 1000;
 
@@ -79,7 +79,7 @@ public final class PublishTopicResolver {
         this.clock = clock;
     }
 
-    /** Returns the number of topic lookups for sends so far. Every send request makes at least one. Any thread. */
+    /** Returns the number of topic lookups for sends so far. Every send request makes at least one. Thread-safe. */
     public long lookupCount() {
         return lookups.sum();
     }
@@ -158,8 +158,9 @@ public final class PublishTopicResolver {
     }
 
     /**
-     * Builds the command that creates the topic. If the topic was in a broker group that has failed, the command lists
-     * its former consumer groups, so that they start at the first message instead of the latest offset.
+     * Builds the command that creates the topic. The topic may be replacing one that was lost with a failed broker
+     * group. The command then lists that topic's consumer groups, so that they start at the first message and miss
+     * nothing.
      */
     private Command creation(String name, int queueCount, TopicType type) {
         List<Subscriber> readers = elsewhere.formerReaders(name).stream()

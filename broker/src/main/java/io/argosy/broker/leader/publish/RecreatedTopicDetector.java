@@ -20,7 +20,8 @@ final class RecreatedTopicDetector {
 
     private final InstantSource clock;
     /**
-     * The deletion time by topic name. Guarded by itself, because the applier writes and any proposing thread reads.
+     * The deletion time by topic name. Access synchronizes on the map, because the applier thread writes it and any
+     * thread may read it.
      */
     private final Map<String, Long> deletedMillis = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;

@@ -46,19 +46,18 @@ final class SendBatcher {
     private static final int OVERHEAD_BYTES = 512;
 
     /**
-     * The maximum time that a send waits to be batched. An older send fails with "not the leader" instead of being
-     * proposed: the client may have retried it at another leader meanwhile, and duplicates are detected for only a
+     * The maximum time that a send may wait to be batched. After that, it fails with "not the leader". Proposing it so
+     * late could store a duplicate: the client may have retried at another leader, and deduplication covers only one
      * minute.
      */
     static final long WAIT_MILLIS_MAX = 10_000;
 
     /**
-     * Identifies a lane: the sends of one client to one queue that may share log entries. They are stored in arrival
-     * order.
+     * Identifies the sends of one client to one queue that may share log entries. They are stored in arrival order.
      *
-     * @param client the client key of the connection
-     * @param waitsFor equal for delayed or half messages that can share an entry, and for all messages with immediate
-     *     delivery
+     * @param client the user and client ID of the connection
+     * @param waitsFor separates sends that must not share an entry. All messages for immediate delivery have the same
+     *     value. Delayed and transactional messages have other values.
      */
     record LaneKey(String client, int topicId, int queueId, long waitsFor) {}
 

@@ -13,17 +13,17 @@ public interface TopicAutoCreateGuard {
     TopicAutoCreateGuard NONE = (topic, listener) -> listener.accept(Optional.empty());
 
     /**
-     * Checks whether this broker group may create the topic. It must not if another group hosts the topic or is
+     * Checks whether this broker group may create the topic. It must not if another broker group hosts the topic or is
      * responsible for creating new topics.
      *
-     * @param listener receives the reason for the client, or empty if creation is allowed; called once, immediately or
-     *     on another thread
+     * @param listener receives the error text for the client, or empty if creation is allowed; called once, immediately
+     *     or on another thread
      */
     void checkCreation(String topic, Consumer<Optional<String>> listener);
 
     /**
-     * Returns the consumer groups that used to read the topic in another broker group, which has failed and was removed
-     * from the routes. Only consumer groups that are configured to start at the latest offset are included.
+     * Returns the consumer groups that read the topic in another broker group before that broker group failed and was
+     * removed. Includes only consumer groups that are configured to start at the latest offset.
      */
     default List<String> formerReaders(String topic) {
         return List.of();

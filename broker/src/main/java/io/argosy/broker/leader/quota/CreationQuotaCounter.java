@@ -27,8 +27,8 @@ final class CreationQuotaCounter {
     static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * The names of the topics or consumer groups that are about to be created, each with the time at which it was last
-     * requested. None of them existed when the user's resources were last counted.
+     * The names of topics or consumer groups that are about to be created, each with the time of its latest request.
+     * They count toward the quota in addition to the resources that existed at the last count.
      */
     private final Map<String, Long> reserved = new HashMap<>();
 

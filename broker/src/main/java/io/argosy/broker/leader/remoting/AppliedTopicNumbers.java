@@ -6,7 +6,10 @@ import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
 import java.util.Optional;
 
-/** Maps the topics of this replica's applied state to the numbers that identify them in offset message IDs. */
+/**
+ * Maps this replica's topics to the numbers that stand for them in RocketMQ's "offset message IDs", which encode where
+ * a message is stored.
+ */
 public record AppliedTopicNumbers(String brokerGroup, TopicCatalog topics, FeatureLevel features)
         implements OffsetIdTopicNumbers {
 

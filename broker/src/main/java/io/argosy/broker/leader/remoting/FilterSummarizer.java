@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reduces a consumer's filter to a summary of bounded size. The leader uses the summaries to compare the filters of a
- * group's members.
+ * Reduces a consumer's message filter to a summary of bounded size. The leader uses the summaries to compare the
+ * filters within a consumer group.
  */
 public final class FilterSummarizer {
 

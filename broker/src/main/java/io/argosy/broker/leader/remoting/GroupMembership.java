@@ -13,21 +13,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An immutable snapshot of the remoting consumers of one consumer group, divided into {@link QueueSharingMembers}s (ADR 36). The
- * members of a set share the queues among themselves, and every set reads all queues.
+ * An immutable snapshot of the members of one consumer group that use RocketMQ's remoting protocol (ADR 36).
  *
- * <p>A client computes its queues for all of its topics from the one member list that it gets. Members whose
- * subscriptions may match the same message are therefore put in one set, so that no message is delivered twice. All
- * other members are in different sets. Broadcasting consumers share no queues and are in no set.
+ * <p>The members are divided into sets ({@link QueueSharingMembers}). Each set reads all queues, and splits them among
+ * its members. Two members are in the same set if their subscriptions may match the same message, so no message is
+ * delivered twice. A set spans all topics, because a client computes all its queues from one member list. Broadcasting
+ * consumers share no queues and are in no set.
  */
 final class GroupMembership {
 
     static final GroupMembership EMPTY = new GroupMembership(List.of());
 
     /**
-     * The maximum number of distinct subscriptions in a consumer group that are checked for overlap, which has
-     * quadratic cost. In a group with more subscriptions, all members divide the queues among themselves as if all
-     * subscriptions overlapped.
+     * The maximum number of distinct subscriptions in a consumer group that are compared for overlap, which has
+     * quadratic cost. Beyond this number, all subscriptions are assumed to overlap, so all members split the queues
+     * among themselves.
      */
     static final int SUBSCRIPTIONS_MAX = 16;
 
@@ -61,8 +61,8 @@ final class GroupMembership {
     }
 
     /**
-     * Partitions a group's members into sets that share queues, by merging the given sets wherever their subscriptions
-     * overlap or they have a member in common.
+     * Partitions a consumer group's members into sets that split the queues among themselves. Merges two of the given
+     * sets if their subscriptions overlap or they have a member in common.
      *
      * @param parts one set of members for each distinct subscription
      */
@@ -72,8 +72,8 @@ final class GroupMembership {
         }
         List<QueueSharingMembers> sets = new ArrayList<>();
         for (QueueSharingMembers part : parts) {
-            // Sets with a common member are merged too. A member briefly has two subscriptions while its change of
-            // subscription reaches all replicas.
+            // Also merge sets that have a member in common. A member that changes its subscription briefly appears with
+            // both, until all replicas have seen the change.
             Set<String> ids = Set.copyOf(part.ids());
             List<QueueSharingMembers> linked = new ArrayList<>(sets);
             linked.removeIf(set -> !set.overlaps(part) && set.ids().stream().noneMatch(ids::contains));

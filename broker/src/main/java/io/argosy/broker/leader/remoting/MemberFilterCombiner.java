@@ -14,15 +14,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Widens a push consumer's SQL92 filter by OR-ing it with the filters of the group members with which it shares queues
- * (ADR 36). No other member reads the consumer's queues, so a message there that matches only another member's filter
- * would otherwise be lost. A tag filter cannot be widened, because clients apply it again. There is one instance per
- * consumer group. Thread-safe.
+ * Widens a push consumer's SQL92 filter so that its consumer group loses no messages (ADR 36).
+ *
+ * <p>Members split the queues among themselves, so each queue has only one reader. A message that matches only another
+ * member's filter would be lost. The reader's filter is therefore OR-ed with the filters of those members. A tag filter
+ * cannot be widened, because clients apply it again.
+ *
+ * <p>There is one instance per consumer group. Thread-safe.
  */
 final class MemberFilterCombiner {
 
     /**
-     * The parsed filters of the group's current members, keyed by their size-limited summaries. Pull requests also add
+     * The parsed filters of the consumer group's members, keyed by their size-limited summaries. Pull requests also add
      * to this cache, because only they carry the full text of a long filter.
      */
     private final Map<FilterSummary, MessageFilter> parsed = new ConcurrentHashMap<>();
@@ -38,10 +41,10 @@ final class MemberFilterCombiner {
     }
 
     /**
-     * Returns the filter to apply to a pull request: the caller's own, possibly widened by the filters of other group
-     * members.
+     * Returns the filter to apply to a pull request. This is the caller's own filter, possibly OR-ed with those of
+     * other members of its consumer group.
      *
-     * @param client the caller's client key (its user and client ID)
+     * @param client the caller's user and client ID
      */
     MessageFilter filterOfPull(GroupMembership membership, String client, String topic, MessageFilter own) {
         String id = membership.idOf(client).orElse("");
@@ -54,16 +57,16 @@ final class MemberFilterCombiner {
         }
         FilterSummary summary = FilterSummarizer.of(new RawFilterExpression(own.isOfSql(), own.expression()));
         if (pushFilters(membership, topic, member -> member.id().equals(id)).noneMatch(summary::equals)) {
-            // The filter is not one with which a push consumer has subscribed. Pull consumers choose a filter per
-            // request, so use it unchanged.
+            // No push consumer has subscribed with this filter, so it must come from a pull consumer. Those choose a
+            // filter per request, so use it unchanged.
             return own;
         }
         parsed.putIfAbsent(summary, own);
         if (!own.isOfSql()) {
             return own;
         }
-        // The caller shares queues with every other subscriber of the topic, because a SQL92 filter may overlap any
-        // subscription.
+        // An SQL92 filter is assumed to overlap every other filter. The caller therefore splits the queues with all
+        // other subscribers of the topic in its consumer group.
         List<MessageFilter> others = pushFilters(
                         membership, topic, member -> !member.id().equals(id))
                 .filter(other -> !other.equals(summary))
@@ -85,8 +88,8 @@ final class MemberFilterCombiner {
     }
 
     /**
-     * Parses a group member's filter from its size-limited summary. Returns empty if the filter is invalid, or if the
-     * summary is truncated and no pull request has supplied the full text yet.
+     * Parses a consumer's filter from its size-limited summary. Returns empty if the filter is invalid. Also returns
+     * empty for a truncated summary, until a pull request has supplied the full text.
      */
     private Optional<MessageFilter> parse(FilterSummary summary) {
         if (FilterSummarizer.isShortened(summary)) {

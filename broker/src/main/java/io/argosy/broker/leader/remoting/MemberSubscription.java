@@ -13,8 +13,8 @@ import java.util.Map;
 record MemberSubscription(Map<String, FilterSummary> filters) {
 
     /**
-     * The maximum number of topics plus tags in a subscription that is checked for overlap with other subscriptions. A
-     * larger subscription is assumed to overlap all others.
+     * The size limit, in topics plus tags, up to which a subscription is compared with others for overlap. A larger
+     * subscription is assumed to overlap all others.
      */
     static final int SIZE_MAX = 256;
 

@@ -4,10 +4,11 @@ import io.argosy.wire.route.HandleBrokerGroupParser;
 import java.util.Optional;
 
 /**
- * Maps topics to the numbers that identify them in offset message IDs, the RocketMQ IDs that encode where a message is
- * stored. A number is the topic ID plus a hash of the broker group's name. The hash is added because a topic often has
- * the same ID in two broker groups, and a message ID from one group must not resolve to a message in the other.
- * Thread-safe.
+ * Maps each topic to the number that stands for it in RocketMQ's "offset message IDs", which encode where a message is
+ * stored. Thread-safe.
+ *
+ * <p>The number is the topic ID plus a hash of the broker group's name. A topic often has the same ID in two broker
+ * groups. Without the hash, a message ID from one could resolve to a message in the other.
  */
 public interface OffsetIdTopicNumbers {
 
@@ -21,8 +22,8 @@ public interface OffsetIdTopicNumbers {
     int MAX = 0xEFFF;
 
     /**
-     * Returns whether all replicas support the newer offset message IDs, which include a topic number or identify a
-     * delayed or half message.
+     * Returns whether all replicas support the newer format of broker-generated message IDs. It includes a topic
+     * number, or marks a delayed or transactional message.
      */
     boolean areEnabled();
 

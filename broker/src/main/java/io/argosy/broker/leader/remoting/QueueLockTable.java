@@ -23,11 +23,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The leader's queue locks for remoting consumers that process messages in order. Such a consumer reads a queue only
- * while it holds the queue's lock, which it renews every 20 s. A new leader starts without locks. That is safe while
- * the consumer group's members are unchanged, because each member locks only its own queues. Members whose
- * subscriptions do not overlap read different messages, so they can lock the same queue. The state is confined to the
- * timer thread.
+ * The leader's queue locks for consumers that use RocketMQ's remoting protocol and process messages in order. Such a
+ * consumer reads a queue only while it holds the queue's lock, which it renews every 20 s. Members whose subscriptions
+ * do not overlap read different messages, so they can lock the same queue.
+ *
+ * <p>A new leader starts without locks. That is safe while the consumer group's members are unchanged, because each
+ * member locks only its own queues. The state is confined to the timer thread.
  */
 public final class QueueLockTable implements QueueLockApi {
 
@@ -38,8 +39,8 @@ public final class QueueLockTable implements QueueLockApi {
     static final int LOCKS_MAX = 200_000;
 
     /**
-     * The number of characters in a lock owner's client ID that take as much memory as one lock. A lock with a long ID
-     * therefore counts as several toward the limit on locks.
+     * A lock counts as one more toward the lock limit for every this many characters in its owner's client ID, because
+     * long IDs take memory too.
      */
     private static final int SLOT_CHARS = 256;
 
@@ -48,9 +49,10 @@ public final class QueueLockTable implements QueueLockApi {
     private record Key(String group, QueueName queue) {}
 
     /**
-     * The holder of a queue lock.
+     * The consumer that holds a queue lock.
      *
-     * @param set the group members with which the holder shares queues; empty if the leader does not know the holder
+     * @param set the members of its consumer group with which it splits the queues; empty if the leader does not know
+     *     this consumer
      */
     private record Owner(String member, Optional<QueueSharingMembers> set, long untilNanos, ByteBudget share) {
 
@@ -141,8 +143,8 @@ public final class QueueLockTable implements QueueLockApi {
                 groups.membership(group).setOf(request.member()),
                 nowNanos + LOCK_DURATION.toNanos(),
                 share);
-        // Cache the conflict check per lock owner, because all queues that one request has locked share one owner
-        // object.
+        // Remember for each owner whether it conflicts with the caller. All queues that one request has locked share an
+        // owner object, so the same check would repeat.
         IdentityHashMap<Owner, Boolean> excluded = new IdentityHashMap<>();
         Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::excludes);
         List<Integer> locked = new ArrayList<>();

@@ -23,14 +23,16 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Tracks the members of remoting consumer groups on the leader. Each consumer computes its queues from the member list
- * of its {@link QueueSharingMembers}, so all members of a set must see the same list. A member is alive while it has a pending
- * watch (a long poll for membership changes), and for {@link #IDLE_TIMEOUT} afterwards. Any thread may call the public
- * methods; all other code runs on the timer thread.
+ * Tracks, on the leader, the consumer group members that use RocketMQ's remoting protocol. Each such consumer computes
+ * its own queues from a member list. Members that split queues ({@link QueueSharingMembers}) must therefore see the
+ * same list.
+ *
+ * <p>Members long-poll for changes of that list. A member is alive during its poll, and for {@link #IDLE_TIMEOUT}
+ * afterwards. Any thread may call the public methods; all other code runs on the timer thread.
  */
 public final class RemotingGroupCoordinator implements GroupMembershipApi {
 
-    /** How long a member stays in its group after its last long poll for membership changes has ended. */
+    /** How long a member stays in its consumer group after its last long poll for membership changes has ended. */
     static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
 
     /** How long a new leader waits for the consumer group members of the previous leader to reconnect. */
@@ -48,8 +50,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     private static final int SLOT_CHARS = 512;
 
     /**
-     * The prefix of a placeholder connection ID. It is used after a leader change, for a member that other members have
-     * reported but that has not reconnected yet.
+     * The prefix of a placeholder connection ID. After a leader change, a placeholder stands for a consumer that its
+     * peers have reported but that has not reconnected yet.
      */
     private static final String EARLIER = "earlier ";
 
@@ -87,8 +89,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     }
 
     /**
-     * Returns whether remoting consumers of the consumer group currently read the topic. While they do, the group's
-     * consumers that use other protocols may not read it.
+     * Returns whether the consumer group is reading the topic through RocketMQ's remoting protocol. While it is, its
+     * members that use other protocols may not read that topic.
      */
     public boolean reads(String group, String topic) {
         return published.membership(group).reads(topic);
@@ -112,15 +114,15 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     public void watch(
             CallContext context, WatchRequest request, Completion<WatchResult> completion, Runnable onAdmitted) {
         String group = uses.group(context, request.group());
-        // Check the permission for each topic, because once a remoting consumer joins, the group's consumers that use
-        // other protocols may no longer read its topics.
+        // Check the permission for each topic, because joining affects other clients. Once a remoting consumer has
+        // joined, members of the consumer group that use other protocols may no longer read its topics.
         request.topics().forEach(topic -> uses.find(context, TopicAccessChecker.Use.SETTLE, topic));
         execute(() -> serve(context, group, request, completion, onAdmitted));
     }
 
     /**
-     * Notifies each remoting consumer of the group once that an operator has reset the group's offsets. They must be
-     * told because they track their read positions themselves.
+     * Tells each remoting consumer of the consumer group, once, that an operator has reset the offsets. These consumers
+     * track their read positions themselves, so they would not notice otherwise.
      *
      * @param offsets the new offsets by queue ID
      */
@@ -223,7 +225,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         }
     }
 
-    /** A long poll that waits for a change of the group's members. Compared by identity. */
+    /** A long poll that waits for a change of a consumer group's members. Compared by identity. */
     private static final class PendingWatch {
         final String connection;
         /** The caller's member ID, which selects the member list to return; empty if the caller is unknown. */
@@ -273,8 +275,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         void addAssumed(String user, RemotingGroupMember member) {
             ByteBudget share = connectionSlots.of(user);
             String connection = EARLIER + member.id();
-            // Ignore the member list that a broadcasting consumer reports. Leaders of older versions sent such a
-            // consumer all members of the group, including those that do not broadcast.
+            // Ignore the member list that a broadcasting consumer reports. Older leaders sent it the whole consumer
+            // group, including members that do not broadcast.
             if (!member.mode().getBroadcasting()
                     && !share.isFull()
                     && !connections.containsKey(connection)

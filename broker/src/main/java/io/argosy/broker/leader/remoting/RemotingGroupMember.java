@@ -4,10 +4,11 @@ import io.argosy.broker.api.GroupMembershipApi.WatchRequest;
 import io.argosy.proto.v1.ConsumerMode;
 
 /**
- * One connection of a remoting consumer. A consumer has a connection to each replica.
+ * One connection of a consumer that uses RocketMQ's remoting protocol. Such a consumer has a connection to each
+ * replica.
  *
- * @param id the client id by which consumers assign queues among themselves
- * @param client the client key in the member's calls; empty if the member is only {@link #assumed}
+ * @param id the client ID by which consumers assign queues among themselves
+ * @param client the user and client ID in the consumer's requests; empty for a placeholder ({@link #assumed})
  * @param replicaId the ID of the replica that holds the connection; 0 if that is unknown
  */
 record RemotingGroupMember(
@@ -20,8 +21,8 @@ record RemotingGroupMember(
     }
 
     /**
-     * Returns a placeholder for a member that shared queues with this one under the previous leader, and has not
-     * contacted the new leader yet.
+     * Returns a placeholder for another member of the consumer group that has not contacted the new leader yet. Under
+     * the previous leader, it shared queues with this member.
      */
     RemotingGroupMember assumed(String peerId) {
         return new RemotingGroupMember(peerId, "", subscription, mode, 0, "");

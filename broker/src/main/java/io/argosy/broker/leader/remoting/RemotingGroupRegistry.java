@@ -27,19 +27,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A thread-safe view of the consumer groups that currently have remoting consumers, which
- * {@link RemotingGroupCoordinator} updates. A group's state is in the leader's memory. It is dropped when the last
- * member has left and the offset commits that are cached here have expired.
+ * The leader's in-memory view of the consumer groups whose members use RocketMQ's remoting protocol.
+ * {@link RemotingGroupCoordinator} updates it. Thread-safe.
  *
- * <p>Members with non-overlapping subscriptions form separate sets ({@link QueueSharingMembers}), and each set reads a
- * queue at its own pace. The group stores only one offset per queue: the lowest that any set has committed, so a set
- * that restarts skips nothing.
+ * <p>Members of one consumer group may filter the same topic differently, for example by different tags. Members whose
+ * filters do not overlap form separate sets ({@link QueueSharingMembers}). Each set reads every queue at its own pace
+ * and picks out its own messages.
+ *
+ * <p>The log stores only one offset per consumer group and queue. That is the lowest offset of any set, so no set skips
+ * messages after a restart. Each set's own offset is cached here. The cache is kept for a while after the last member
+ * has left, in case it returns.
  */
 public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
     /**
-     * How long an offset commit is cached. If members with disjoint subscriptions read the same queue, the consumer
-     * group's stored offset is the lowest cached commit. Running clients commit every 5 seconds.
+     * How long an offset commit is cached. Members of a consumer group with different filters may each read the same
+     * queue at their own pace. The stored offset is then the lowest of their cached commits. Running clients commit
+     * every 5 seconds.
      */
     static final Duration COMMIT_RETENTION = Duration.ofMinutes(10);
 
@@ -49,8 +53,9 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         volatile GroupMembership membership = GroupMembership.EMPTY;
 
         /**
-         * For each queue, the last offset commit of each set of members, newest first. Only queues that are read by
-         * several sets, which have disjoint subscriptions, are included.
+         * The latest offset commits per queue, newest first. Members with non-overlapping filters form sets that each
+         * read the queue at their own pace, and there is one commit per set. A queue that only one set reads is not
+         * included.
          */
         final Map<GroupQueueKey, List<Commit>> commits = new ConcurrentHashMap<>();
 
@@ -91,7 +96,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
             groups.remove(name);
         } else {
             // Keep the cached offset commits for a while, so that restarting members resume at their own offset. The
-            // group's stored offset may be that of slower members with another subscription.
+            // consumer group's stored offset may be lower, because members with another subscription may be slower.
             group.expiry = timers.schedule(COMMIT_RETENTION.toNanos(), () -> groups.remove(name, group));
         }
     }
@@ -115,7 +120,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the user of one of the group's remoting consumers; empty if none has called this leader. */
+    /** Returns the user of one of the consumer group's remoting clients; empty if none has contacted this leader. */
     public Optional<String> user(String name) {
         return membership(name).members().stream()
                 .filter(member -> !member.isAssumed())
@@ -123,12 +128,12 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
                 .map(member -> ClientKey.user(member.client()));
     }
 
-    /** Returns the topics to which the group's remoting consumers subscribe. */
+    /** Returns the topics to which the consumer group's remoting clients subscribe. */
     public Set<String> topics(String name) {
         return membership(name).topics();
     }
 
-    /** Returns the distinct filters of the group's remoting consumers for the topic. */
+    /** Returns the distinct filters that the consumer group's remoting clients use for the topic. */
     public List<FilterSummary> filters(String name, String topic) {
         return membership(name).members().stream()
                 .flatMap(member ->
@@ -137,12 +142,12 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
                 .toList();
     }
 
-    /** Returns the misconfigurations among the group's remoting consumers. */
+    /** Returns the configuration conflicts among the consumer group's remoting clients. */
     public List<MemberConflict> conflicts(String name) {
         return GroupMisconfigDetector.of(membership(name));
     }
 
-    /** Returns the settings of one consumer of the group; empty if it has no remoting consumer. */
+    /** Returns the settings of one of the consumer group's remoting clients; empty if it has none. */
     public Optional<ConsumerMode> mode(String name) {
         return membership(name).members().stream()
                 .map(RemotingGroupMember::mode)

@@ -49,7 +49,10 @@ public final class DeletedResourcePurger {
         this.clock = clock;
     }
 
-    /** Purges the expired topics and groups. Runs at most once every 10 seconds, however often it is called. */
+    /**
+     * Purges the soft-deleted topics and consumer groups whose restore period has ended. Runs at most once every 10
+     * seconds, however often it is called.
+     */
     public void check() {
         long now = clock.millis();
         if (Math.abs(now - lookedMillis) < LOOK_MILLIS || inFlight.get() > 0 || !active.getAsBoolean()) {

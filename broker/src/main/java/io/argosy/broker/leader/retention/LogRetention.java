@@ -46,8 +46,8 @@ public final class LogRetention implements WriteGate {
     private static final Logger log = LoggerFactory.getLogger(LogRetention.class);
 
     /**
-     * How far below its size threshold the log is trimmed after exceeding that threshold, as a fraction of the log's
-     * capacity.
+     * When the log exceeds its size threshold, old entries are deleted until it is this far below the threshold. The
+     * value is a fraction of the log's capacity.
      */
     private static final double MARGIN = 0.05;
 
@@ -60,15 +60,15 @@ public final class LogRetention implements WriteGate {
     private static final double ONE_TRIM_MAX = 0.5;
 
     /**
-     * How far the log's size must fall below the threshold for rejecting sends before sends are accepted again, as a
-     * fraction of the log's capacity. The gap avoids flapping.
+     * Sends are rejected once the log's size reaches a threshold. To avoid flapping, they are accepted again only when
+     * the size is this far below it. The value is a fraction of the log's capacity.
      */
     private static final double REOPEN_MARGIN = 0.02;
 
     /**
-     * The limit on the delayed and uncommitted transactional messages that are copied to the state store before one log
-     * trim, as a fraction of the maximum log size. The copies are replicated through the log, so they make it grow
-     * before any segment is deleted.
+     * Before old log entries are deleted, their delayed and uncommitted transactional messages are copied to the state
+     * store. This limits the bytes copied per deletion, as a fraction of the maximum log size. The copies are
+     * replicated through the log, so the log grows before it shrinks.
      */
     private static final double KEPT_SHARE_MAX = 0.04;
 
@@ -99,9 +99,9 @@ public final class LogRetention implements WriteGate {
     private volatile boolean proposing;
     private volatile boolean waitingForBackup;
     /**
-     * Whether the last log trim stopped early, at delayed or uncommitted transactional messages that were not yet
-     * copied to the state store. If so, the next retention check continues the trim, even if no check for expired
-     * messages is due.
+     * Whether the last deletion of old log entries stopped early. It stops at delayed or uncommitted transactional
+     * messages that are not yet copied to the state store. The next retention check then continues it, even if no other
+     * deletion is due.
      */
     private volatile boolean stoppedShort;
 
@@ -183,9 +183,9 @@ public final class LogRetention implements WriteGate {
     }
 
     /**
-     * Adds up the size of applied entries and returns whether a retention check is due. It is due when the log has
-     * grown by 1% of its maximum size, or when a trim was applied so that segments can be deleted. Runs on the applier
-     * thread.
+     * Adds up the size of applied entries and returns whether a retention check is due. A check is due after the log
+     * has grown by 1% of its maximum size. It is also due after a command to delete old entries was applied, because
+     * segment files can then be removed. Runs on the applier thread.
      */
     public boolean isCheckDueAfter(List<LogEntry> applied) {
         for (LogEntry entry : applied) {
@@ -216,7 +216,8 @@ public final class LogRetention implements WriteGate {
             full(List.of());
         }
         waitingForBackup = false;
-        // A fenced broker group deletes nothing, because it may hold messages that its successor lacks.
+        // Delete nothing if another broker group has taken over from this one's backup (it is "fenced"). This log may
+        // hold messages that the successor lacks.
         if (status.leading()
                 && !proposing
                 && !dropping
@@ -228,9 +229,9 @@ public final class LogRetention implements WriteGate {
 
     /**
      * Deletes expired messages now, unless the leader has already checked for them since the given time. Call it on the
-     * thread of {@link #check}.
+     * thread that runs {@link #check}.
      *
-     * @return whether all messages that had expired at that time are deleted
+     * @return whether all messages that had expired at the given time are deleted
      */
     public boolean deleteWhatIsOld(Instant time) {
         long wantedMillis = time.plus(config.ageInterval()).toEpochMilli();
@@ -276,11 +277,10 @@ public final class LogRetention implements WriteGate {
     }
 
     /**
-     * Deletes the log segments whose entries are both trimmed and contained in the flushed state store. If space is
-     * short, flushes the state store first.
+     * Deletes the log segment files that are no longer needed. Retention must have expired all their entries, and the
+     * state store must have flushed their effects. If space is short, flushes the state store first.
      *
-     * @return whether this call released additional entries for deletion; only the next retention check sees the freed
-     *     space
+     * @return whether this call released more entries for deletion; only the next retention check sees the freed space
      */
     private boolean dropTrimmed(RaftStatus status, double share) {
         long trimIndex = queues.trimIndex();
@@ -315,8 +315,8 @@ public final class LogRetention implements WriteGate {
         if (ageIsDue) {
             nextAgeCheckMillis = now + config.ageInterval().toMillis();
         }
-        // If topics have different retention periods, propose a trim command even when no log entry can be deleted. The
-        // command's timestamp expires the messages of the topics with shorter retention.
+        // If topics have different retention periods, propose a trim command even when no log entry can be deleted. Its
+        // timestamp still expires messages in the topics with shorter retention.
         boolean floorsMove = ageIsDue
                 && topics.retentions(now)
                         .filter(range -> !range.shortest().equals(range.longest()))
@@ -353,8 +353,8 @@ public final class LogRetention implements WriteGate {
     }
 
     /**
-     * Lowers the index up to which the log will be trimmed, so that topics configured to keep unread messages lose
-     * none. The topics that block the trim start to reject sends.
+     * Limits the deletion of old log entries, so that topics that must keep unread messages lose none. Returns the
+     * lowered index. The topics that block the deletion start to reject sends.
      */
     private long withoutUnread(long upToIndex) {
         List<WriteBlockedTopic> inTheWay = holds.upTo(upToIndex);

@@ -12,10 +12,10 @@ import java.util.function.BooleanSupplier;
 public interface PreTrimHook {
 
     /**
-     * Dead-letters as many of the unacknowledged messages that a log trim would delete as it can within a bounded time,
-     * then runs {@code then} once. Callable from any thread; does not block.
+     * Called before retention deletes old log entries. Moves their delivered but unacknowledged messages to dead-letter
+     * queues, as far as a time limit allows. Then runs {@code then} once. Callable from any thread; does not block.
      *
-     * @param deleted for each affected consumer group and queue, the first offset that survives the trim
+     * @param deleted for each affected consumer group and queue, the first offset that survives the deletion
      * @param full whether the log has no space left for dead-letter messages
      */
     void beforeTrim(Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then);

@@ -127,8 +127,9 @@ public record PreTrimPendingCopier(
         /** Adds the message to the copy command that is being built. Returns false if the command is full. */
         boolean add(PendingMessage message) {
             boolean sameEntry = message.logIndex() == readingIndex;
-            // Never split a producer batch across copy commands. Each piece on its own could look cheaper to copy as
-            // individual messages, although all pieces together are larger than the batch.
+            // Never split a producer batch across copy commands. A command copies either the whole batch or its single
+            // messages, whichever is smaller. For each piece, single messages could look smaller, although their total
+            // exceeds the batch.
             if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compact.isPresent())) {
                 clearUpTo = message.logIndex() - 1;
                 return false;

@@ -15,7 +15,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Finds the unread messages that block a trim, in topics that reject new messages instead of deleting unread ones.
+ * Finds the unread messages that keep retention from deleting old log entries. This concerns topics that are configured
+ * to reject new messages instead of deleting unread ones.
  *
  * @param keeping the topics that retain unread messages
  * @param expired tests whether a consumer group is unused, so that nothing is retained for it
@@ -61,8 +62,8 @@ record TrimBlockerFinder(
     }
 
     /**
-     * Returns the consumer group with the lowest offset in the queue. A group that reads the topic but has not started
-     * this queue counts as offset 0.
+     * Returns the consumer group with the lowest offset in the queue. One that reads the topic but has not started this
+     * queue counts as offset 0.
      */
     private static Optional<FirstUnreadOffset> slowest(Map<String, Map<Integer, Long>> offsets, int queueId) {
         return offsets.entrySet().stream()

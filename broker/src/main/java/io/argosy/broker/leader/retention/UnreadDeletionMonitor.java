@@ -31,7 +31,8 @@ public final class UnreadDeletionMonitor {
     static final long SCAN_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * The minimum interval between warnings for one group and topic, so that an abandoned group does not flood the log.
+     * The minimum interval between warnings for one consumer group and topic, so that an abandoned consumer group does
+     * not flood the server's log file.
      */
     static final long WARN_NANOS = TimeUnit.HOURS.toNanos(1);
 

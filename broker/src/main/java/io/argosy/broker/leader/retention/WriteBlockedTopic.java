@@ -4,11 +4,11 @@ import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ShellQuoting;
 
 /**
- * A topic that rejects new messages because the log needs space but the topic retains messages that a consumer group
- * has not read.
+ * A topic that currently rejects new messages. The log needs space, but the topic is configured to keep messages that a
+ * consumer group has not read.
  *
  * @param group the slowest consumer group
- * @param logIndex the index of the entry with that group's oldest unread message
+ * @param logIndex the index of the log entry with that consumer group's oldest unread message
  */
 public record WriteBlockedTopic(TopicView topic, String group, long logIndex) {
 

@@ -73,8 +73,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     private static final int CLIENTS_MAX = 200_000;
 
     /**
-     * The interval at which a follower reports a client's unchanged subscriptions to the leader again, in case the
-     * leader has expired the client or had no memory for its subscriptions.
+     * The interval at which a follower repeats a client's unchanged subscriptions to the leader. The leader may have
+     * expired the client, or may have had no memory to store them.
      */
     static final Duration REPORT_REFRESH = EXPIRY.dividedBy(2);
 
@@ -171,12 +171,14 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         /** Whether the client was removed and its topic lists were released. Guarded by this. */
         boolean forgotten;
 
-        /** Whether the current type, group and subscriptions still have to be reported to the leader. */
+        /**
+         * Whether the client's current type, consumer group and subscriptions still have to be reported to the leader.
+         */
         volatile boolean unreported = true;
 
         /**
-         * The client's last activity time, as of when its full details were last reported to the leader. It determines
-         * when they are reported again.
+         * The client's last activity time when its full details were last reported to the leader. Once it has been
+         * active for long enough after that, the details are reported again.
          */
         volatile long reportedSeenNanos;
 
@@ -367,8 +369,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Adds a listener that receives a simple consumer's group and topics whenever it announces them to any replica. It
-     * is called on network threads.
+     * Adds a listener that is told when a RocketMQ SimpleConsumer announces its subscriptions to any replica. It
+     * receives the consumer group and the topics, on a network thread.
      */
     public void onSimpleConsumer(BiConsumer<String, Set<String>> listener) {
         subscribedListeners.add(listener);
@@ -461,9 +463,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Returns whether a live, authenticated client has this client ID. This finds the owner of a message lease that
-     * records only a client ID and no user. Such leases predate the user's creation, or come from a leader of an older
-     * version.
+     * Returns whether a live, authenticated client has this client ID. Some records of in-flight messages (leases) name
+     * only a client ID and no user, and this finds their owner. Those records were made before the user existed, or by
+     * a leader of an older version.
      */
     private boolean isAliveWithUser(String clientId) {
         String key = withUser.get(clientId);
@@ -481,7 +483,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         goneListeners.add(listener);
     }
 
-    /** Returns the sorted IDs of the group's live consumers. On the leader, this covers all replicas. */
+    /**
+     * Returns the sorted client IDs of the consumer group's live members. On the leader, this includes those connected
+     * to other replicas.
+     */
     public List<String> clientsOf(String group) {
         return keysOf(group).stream().map(ClientKey::clientId).toList();
     }
@@ -590,7 +595,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         }
     }
 
-    /** Returns the number of live consumers of each group. On the leader, this covers all replicas. */
+    /**
+     * Returns the number of live members of each consumer group. On the leader, this includes those connected to other
+     * replicas.
+     */
     public Map<String, Integer> countByGroup() {
         Map<String, Integer> counts = new HashMap<>();
         clients.forEach((clientId, client) -> {
@@ -615,7 +623,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return users;
     }
 
-    /** Returns the subscriptions of the live consumers of each group. On the leader, this covers all replicas. */
+    /**
+     * Returns the subscriptions of each consumer group's live members. On the leader, this includes those connected to
+     * other replicas.
+     */
     public Map<String, GroupSubscriptions> subscriptionsByGroup() {
         Map<String, GroupSubscriptions> readings = new HashMap<>();
         clients.forEach((clientId, client) -> {
@@ -637,7 +648,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     /** A client's invalid filter expression for a topic. The client receives no messages from that topic. */
     public record InvalidFilter(String clientId, String topic, boolean sql, String expression, String reason) {}
 
-    /** Returns up to {@link #INVALID_MAX} invalid filters of the group's live consumers, sorted. */
+    /** Returns up to {@link #INVALID_MAX} invalid filters of the consumer group's live members, sorted. */
     public List<InvalidFilter> invalidFilters(String group) {
         return keysOf(group).stream()
                 .flatMap(clientId -> Optional.ofNullable(clients.get(clientId)).flatMap(client -> client.reads).stream()
@@ -691,9 +702,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      */
     private boolean isResolved(String clientId, long nowNanos) {
         TrackedClient client = clients.get(clientId);
-        // Do not declare the client dead if it disconnected before this replica became leader: forwarding streams end
-        // on a leader change while their clients stay alive. Also keep a client that was active well after the
-        // disconnect; a margin is needed because other replicas report activity slightly late.
+        // A disconnect does not prove that the client is dead in two cases. First, it happened before this replica
+        // became leader: a leader change ends the streams that forward requests, while their clients stay alive.
+        // Second, the client was active well after it. "Well after" allows for other replicas reporting activity
+        // slightly late.
         if (client == null
                 || !client.connections.isEmpty()
                 || client.seenNanos - client.disconnectedNanos > REPORTED_LATE_NANOS

@@ -4,12 +4,12 @@ import io.argosy.broker.leader.session.TopicListInterner.TopicList;
 import java.util.HashSet;
 import java.util.Set;
 
-/** A snapshot of the subscriptions that the live consumers of one group have announced. */
+/** A snapshot of the subscriptions that the live members of one consumer group have announced. */
 public final class GroupSubscriptions {
 
     /**
-     * The distinct lists of topics to which the group's consumers subscribe. Consumers with equal subscriptions share
-     * one list.
+     * The distinct lists of topics to which the consumer group's members subscribe. Members with equal subscriptions
+     * share one list.
      */
     private final Set<TopicList> lists = new HashSet<>();
 

@@ -26,15 +26,13 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Coordinates queue assignment on the leader, with one {@link QueueRebalancer} per consumer group and topic. The state
- * is in memory and is lost on a leader change; members then report their queues to the new leader. Everything except
- * {@link #assign} runs on the timer thread.
+ * Coordinates queue assignment on the leader, with one {@link QueueRebalancer} per consumer group and topic. Everything
+ * except {@link #assign} runs on the timer thread. A topic that does not exist has no queues, so its consumers wait
+ * until it is created.
  *
- * <p>A topic that does not exist has no queues, so its consumers wait until it is created.
- *
- * <p>Before it assigns queues, a new leader waits for members to report the queues that earlier leaders gave them. It
- * need not wait for a topic or consumer group that was created in its own term, because a group is committed to the log
- * before it is assigned queues.
+ * <p>The assignments are only in memory and are lost on a leader change. A new leader therefore waits for members to
+ * report their queues before it assigns any. It skips this wait for a topic or consumer group that was created in its
+ * own term. No earlier leader can have assigned those queues, because the creation is committed before any assignment.
  */
 public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
 
@@ -51,8 +49,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     /**
      * Access to the replicated consumer groups.
      *
-     * @param hasAllSharers whether the feature level guarantees that earlier leaders recorded each group in the log
-     *     before assigning queues to it
+     * @param hasAllSharers whether earlier leaders are known to have logged each consumer group before they assigned
+     *     queues to it; depends on the feature level
      */
     public record ConsumerGroupAccess(
             Supplier<List<String>> names, BooleanSupplier hasAllSharers, GroupCreator creation) {}
@@ -188,8 +186,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
             return Optional.of("the broker group has " + readersOfAllMax
                     + " consumers that share topics already, which is the limit: close some");
         }
-        // Keep one user from exhausting the limit on consumers: once half of the limit is used, a user may not have
-        // more consumers than can still be added.
+        // Keep one user from taking all consumer slots. Once half of the slots are used, a user may add a consumer only
+        // while it has fewer consumers than there are free slots.
         if (!user.isEmpty()
                 && all >= free
                 && rebalancers.values().stream()

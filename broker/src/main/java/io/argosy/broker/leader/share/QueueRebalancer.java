@@ -27,7 +27,7 @@ final class QueueRebalancer {
     static final Duration WAIT_MAX = Duration.ofSeconds(2);
 
     /**
-     * How long a member stays in the group without a new assignment request, measured from the time at which its last
+     * How long a member stays in the consumer group without a new assignment request. The time starts when its last
      * long poll times out.
      */
     static final Duration SESSION_TIMEOUT = Duration.ofSeconds(8);

@@ -16,8 +16,8 @@ final class DelayedDeliveryPacer {
     static final long WINDOW_BYTES = 8 << 20;
 
     /**
-     * The limit on the bytes of delayed messages that are being written to their queues while producers are sending. It
-     * bounds how long a producer's send can wait behind them in the log.
+     * The limit on the bytes of due delayed messages that are being replicated at once, while producers are also
+     * sending. It bounds how long a producer's send can wait behind them.
      */
     static final long SHARED_WINDOW_BYTES = 2 << 20;
 

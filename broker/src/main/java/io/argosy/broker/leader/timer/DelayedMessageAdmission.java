@@ -59,9 +59,9 @@ public record DelayedMessageAdmission(
     }
 
     /**
-     * Returns whether the message must be stored for later delivery instead of being enqueued now. Until this replica
-     * has compared its clock with the other replicas, even a message that seems due is stored, because the clock may be
-     * wrong.
+     * Returns whether the message must be stored for later delivery instead of being enqueued now. A message that seems
+     * due is also stored if this replica has not yet compared its clock with the other replicas, because the clock may
+     * be wrong.
      */
     public boolean waits(PendingReleaseCondition until, long nowMillis) {
         return !(until instanceof PendingReleaseCondition.Time time)

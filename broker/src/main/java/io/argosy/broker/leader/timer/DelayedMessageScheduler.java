@@ -45,8 +45,8 @@ public final class DelayedMessageScheduler implements AutoCloseable {
 
     private static final long RETRY_MILLIS = 100;
     /**
-     * How many times a new leader postpones the delivery of delayed messages until it has compared its clock with the
-     * other replicas; two seconds in total.
+     * A new leader postpones the delivery of delayed messages until it has compared its clock with the other replicas.
+     * This is the maximum number of postponements, which add up to two seconds.
      */
     private static final int COMPARISONS_MAX = 20;
     /**

@@ -19,9 +19,10 @@ import java.util.function.ObjIntConsumer;
 
 /**
  * Handles a producer's request to commit or roll back transactions, at the leader. It checks the permissions, passes
- * each transaction to {@link TransactionResolver} and collects the outcomes. If a transaction's message is unreadable,
- * only that commit fails, because the problem may last long. The whole request fails for this reason only if all of its
- * messages are unreadable.
+ * each transaction to {@link TransactionResolver} and collects the outcomes.
+ *
+ * <p>A transaction's stored message may be unreadable for a long time. Only that commit then fails, so that it does not
+ * hold up the others. The whole request fails if all of its messages are unreadable.
  */
 public record EndTransactionProcessor(TransactionResolver ends, TopicAccessChecker uses) implements EndTransactionApi {
 

@@ -193,8 +193,8 @@ public final class TransactionCheckScheduler
     }
 
     private void give(ClientReport report, List<ProducerQuestion> questions) {
-        // A replica of an older version reports neither its producers nor which checks it delivered, so it gets every
-        // status check every 30 s.
+        // A replica of an older version does not report which producers it has, or which transaction status checks it
+        // has delivered. So send it the checks of all topics, every 30 s.
         Stream<TopicView> asked = report.getTellsAsked()
                 ? report.getProducerTopicsList().stream().flatMap(name -> topics.topic(name).stream())
                 : topics.all().stream();

@@ -28,9 +28,9 @@ final class TransactionCheckTracker {
     static final int TRANSACTION_BYTES = 256;
 
     /**
-     * The maximum number of one topic's transactions that are tracked in memory while their first status check is
-     * postponed at the producer's request. Further transactions stay only in the state store, so that they do not take
-     * the memory that other topics need.
+     * A producer may ask to postpone the first status check of a transaction. This is the maximum number of such
+     * transactions per topic that are tracked in memory. Further ones stay only in the state store, which leaves memory
+     * for other topics.
      */
     static final int IMMUNE_MAX = 2000;
 
@@ -63,8 +63,8 @@ final class TransactionCheckTracker {
 
     private static final class Topic {
         /**
-         * The position up to which this topic's open transactions were loaded from the state store. An earlier
-         * transaction that is no longer in memory has had its last status check.
+         * The position up to which this topic's open transactions were loaded from the state store. If an open
+         * transaction before it is missing from memory, it has had its last status check.
          */
         volatile DueTicket scannedTo = new DueTicket(0, 0);
 
@@ -267,8 +267,8 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Defers a transaction's status check until the given time. The transaction is still looked up at the usual
-     * interval between checks, because it will probably end much earlier and can then be dropped from memory.
+     * Defers a transaction's status check until the given time. Meanwhile, the state store is still consulted at the
+     * usual check interval. The transaction will probably end much earlier, and can then be dropped from memory.
      */
     void postpone(long ticket, long untilMillis) {
         OpenTransaction open = byTicket.get(ticket);

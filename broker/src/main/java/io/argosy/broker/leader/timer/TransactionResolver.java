@@ -142,8 +142,8 @@ public final class TransactionResolver {
                 end(id, run.commit(), ended -> answer.accept(ended, number));
             }
         };
-        // Only commits of several transactions get their own log entry. A single one is cheaper to batch with other
-        // requests.
+        // Use a dedicated log entry only to commit several transactions at once. A single commit is cheaper to batch
+        // with other requests.
         if (run.commit() && run.count() > 1 && ofGroup.equals(brokerGroup)) {
             workers.execute(() -> commitWhole(run, answer, singly));
         } else {

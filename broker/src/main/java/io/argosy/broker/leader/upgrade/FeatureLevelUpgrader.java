@@ -93,7 +93,7 @@ public final class FeatureLevelUpgrader {
 
         record Raised(int level) implements Outcome {}
 
-        /** The group is already at the highest level that this version supports. */
+        /** The broker group is already at the highest feature level that this software version supports. */
         record Newest(int level) implements Outcome {}
 
         /**
@@ -140,8 +140,8 @@ public final class FeatureLevelUpgrader {
     /**
      * Creates the upgrader.
      *
-     * @param inUse whether the group has data for which a rollback must remain possible; if not, the level rises
-     *     immediately
+     * @param inUse whether the broker group has data, so that a software rollback must remain possible; if not, the
+     *     feature level rises immediately
      */
     public FeatureLevelUpgrader(
             RaftNode raft,
@@ -177,10 +177,10 @@ public final class FeatureLevelUpgrader {
     }
 
     /**
-     * Adds a replica if it supports the group's feature level. The level does not rise while the replica is being
-     * added.
+     * Adds a replica to the Raft group if it supports the current feature level. The level does not rise while the
+     * replica is being added.
      *
-     * @param known the level that the new replica advertises
+     * @param known the feature level that the new replica advertises
      * @return the result of {@code add}, or empty if the replica's level is too low
      */
     public Optional<CompletableFuture<RaftAdminResult>> admit(
@@ -267,8 +267,8 @@ public final class FeatureLevelUpgrader {
                 risesIn = Optional.of(Duration.ofNanos(leftNanos));
             }
         }
-        // Raise the level only if all entries from before the members were polled are committed. Otherwise an
-        // uncommitted membership change could add a replica whose level is unknown.
+        // Raise the feature level only if the log is committed up to where it ended when the members were polled.
+        // Otherwise an uncommitted membership change could add a replica whose level is unknown.
         if (next.isPresent() && status.commitIndex() >= over.lastIndex()) {
             raise(next.getAsInt());
         } else if (next.isEmpty()) {

@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Tests whether the broker group held data before this process started, in which case a rollback to an older version
- * must remain possible. A newly created group does not count, even if clients wrote to it before the first feature
- * level check. Not thread-safe.
+ * Tests whether the broker group held data before this process started. If so, a rollback to an older software version
+ * must remain possible. The result is false for a newly created broker group, even if clients have already written to
+ * it. Not thread-safe.
  */
 public final class PreUpgradeDataCheck implements BooleanSupplier {
 

@@ -23,8 +23,8 @@ final class IndexedLogScanner {
     private static final long STRIDE_BYTES = 1 << 20;
 
     /**
-     * The maximum number of matching messages that are buffered in a newest-first search, which reads forward and then
-     * reverses the matches. It equals the size of one result page.
+     * A newest-first search reads the log forward, buffers the matches and then reverses them. This is the maximum
+     * number of buffered matches, which equals one page of results.
      */
     private static final int HELD_MAX = 1000;
 

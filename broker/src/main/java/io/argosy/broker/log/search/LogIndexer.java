@@ -299,8 +299,8 @@ public final class LogIndexer implements AutoCloseable {
                 corrupt ? BloomFilter.all() : BloomFilter.of(marks, distinct),
                 moments.encode(from, to));
         if (skippedTo == 0) {
-            // Drop the commit times from memory only if no entries were left unindexed under load. Such entries still
-            // need their times when they are indexed later.
+            // Drop the commit times from memory, unless the indexer has skipped entries because of a high write rate.
+            // It needs their times when it returns to them.
             moments.forget(to);
         }
         begin(to + 1);

@@ -41,8 +41,8 @@ final class MessageEventCollector {
     private static final int EVENTS_MAX = 2000;
 
     /**
-     * The longest gap between a log entry's timestamp and its estimated commit time for which the estimate is reported.
-     * The estimate comes from a later event, such as a delivery, so a longer gap makes it too imprecise.
+     * A log entry's commit time is estimated from a later event, such as a delivery. The estimate is reported only if
+     * it is at most this long after the entry's timestamp. Otherwise it is too imprecise.
      */
     private static final long PROOF_MILLIS_MAX = 1000;
 
@@ -69,8 +69,8 @@ final class MessageEventCollector {
     private final Map<GroupPosition, Lease> leases = new HashMap<>();
 
     /**
-     * For each consumer group and copy of the message, the index of the last log entry in which an operator changed the
-     * group's offset.
+     * For each consumer group and copy of the message, the index of the last log entry in which an operator changed
+     * that consumer group's offset.
      */
     private final Map<GroupPosition, Long> moves = new HashMap<>();
 
@@ -109,9 +109,9 @@ final class MessageEventCollector {
     }
 
     /**
-     * Estimates when the event's log entry was committed, as the earlier of two times: when this replica applied the
-     * entry, and when the message was delivered. A time long after the entry's timestamp is ignored, because a replica
-     * that was down may have applied the entry minutes late.
+     * Estimates when the event's log entry was committed. The commit happened before this replica applied the entry,
+     * and before the message was delivered, so the earlier of those times is used. A time long after the entry's
+     * timestamp is ignored, because a replica that was down may have applied the entry minutes late.
      */
     private Event withCommitTime(Event event) {
         LongStream taken = events.stream()
@@ -349,8 +349,8 @@ final class MessageEventCollector {
         } else if (change instanceof ProgressChange.Acked acked) {
             if (offset >= acked.first() && offset < acked.first() + acked.count()) {
                 Lease lease = leases.remove(reader);
-                // The message was skipped, not processed, if it was never delivered (no filter matched it) or if this
-                // entry changes the group's offset.
+                // This acknowledgement means "skipped", not "processed", in two cases: the message was never delivered
+                // because no filter matched it, or this log entry resets the consumer group's offset.
                 if (lease == null || moves.getOrDefault(reader, 0L) == entry.index()) {
                     passedOver(entry, reader);
                 } else {
@@ -380,8 +380,8 @@ final class MessageEventCollector {
      * the message.
      */
     private void passedOver(LogEntry entry, GroupPosition reader) {
-        // In a FIFO queue, one log entry implements a skip by resetting the offset to the oldest in-flight message and
-        // then moving it forward. Hide that internal reset from the message's history.
+        // In a FIFO queue, skipping ahead is logged as two steps: back to the oldest in-flight message, and then
+        // forward. The step back is internal, so hide it from the message's history.
         events.removeIf(event -> event.logIndex() == entry.index()
                 && event.what() == EventType.WENT_BACK
                 && reader.equals(readerOf(event)));

@@ -50,9 +50,9 @@ public record MessageHistory(
         ACKNOWLEDGED,
         DEAD_LETTER,
         SENT_BACK,
-        /** The group's offset was reset to an earlier position, so the group receives the message again. */
+        /** The consumer group's offset was reset to an earlier position, so it receives the message again. */
         WENT_BACK,
-        /** The group skipped the message. */
+        /** The consumer group skipped the message. */
         PASSED_OVER
     }
 

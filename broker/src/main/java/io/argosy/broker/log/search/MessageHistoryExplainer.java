@@ -70,8 +70,9 @@ public record MessageHistoryExplainer(
     }
 
     /**
-     * Marks each failed delivery that was the message's last attempt in its consumer group. The log records it like any
-     * other failure, so it is recognized by what follows: a move to the dead-letter queue, completed or imminent.
+     * Marks each failed delivery that was the message's last attempt in its consumer group. The log records a last
+     * attempt like any other failure. It is recognized because the message then moved, or is about to move, to the
+     * dead-letter queue.
      */
     private static List<Event> withLastAttempts(List<Event> events, List<GroupStatus> fates) {
         Set<GroupPosition> givenUp = new HashSet<>();
@@ -123,7 +124,7 @@ public record MessageHistoryExplainer(
                 .filter(event -> event.group().equals(group) && event.place().equals(position))
                 .map(Event::what)
                 .toList();
-        // An offset reset invalidates everything that the group did with the message before.
+        // An offset reset invalidates everything that the consumer group did with the message before.
         steps = steps.subList(steps.lastIndexOf(EventType.WENT_BACK) + 1, steps.size());
         DeliveryState state = DeliveryState.DONE;
         if (steps.contains(EventType.DEAD_LETTER)) {

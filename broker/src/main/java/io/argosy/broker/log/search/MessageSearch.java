@@ -36,10 +36,7 @@ public final class MessageSearch {
     /** The position before the first message ever stored. */
     static final SearchPosition ORIGIN = SearchPosition.before(0);
 
-    /**
-     * A search stops with one fifth of the caller's time left, to have time to send the response. This is the
-     * denominator of that fraction.
-     */
+    /** A search stops when one fifth of the caller's time is left, so that the response arrives in time. */
     private static final int ANSWER_PARTS = 5;
 
     private static final Duration LIFE_TIME_DEFAULT = Duration.ofSeconds(8);
@@ -225,8 +222,9 @@ public final class MessageSearch {
     }
 
     /**
-     * Converts a message found in the log to a search result. Returns empty if that copy no longer exists: it was
-     * dropped as a duplicate, was deleted, or was a delayed or transactional message that has stopped waiting.
+     * Converts a message found in the log to a search result. Returns empty if that copy is obsolete. A copy is
+     * obsolete if it was deleted or dropped as a duplicate. The stored copy of a delayed or transactional message is
+     * also obsolete once the message has stopped waiting.
      */
     private Optional<MessageSearchHit> present(MessageLogOccurrence occurrence) {
         if (occurrence.until().isPresent()) {

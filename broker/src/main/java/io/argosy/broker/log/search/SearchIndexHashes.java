@@ -35,8 +35,8 @@ final class SearchIndexHashes {
     private static final int BLOCK_BITS = 8;
 
     /**
-     * The maximum number of hashes, one per 256 offsets, under which one change of a consumer group's progress is
-     * indexed. A larger change is indexed under a single hash for the whole queue.
+     * A change of a consumer group's progress is indexed under one hash per 256 offsets that it covers. If it would
+     * need more hashes than this, it gets a single hash for the whole queue.
      */
     private static final int BLOCKS_MAX = 64;
 
@@ -119,7 +119,7 @@ final class SearchIndexHashes {
                 marks.accept(ofTicket(CancelPendingMessage.decode(payload).ticket()));
             case CONSUME -> UpdateConsumerProgress.decode(payload).changes().forEach(change -> of(change, marks));
             default -> {
-                // Commands about topics, groups or the log itself are not indexed.
+                // Commands about topics, consumer groups or the log itself are not indexed.
             }
         }
     }

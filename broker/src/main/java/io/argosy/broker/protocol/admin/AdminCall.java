@@ -150,7 +150,7 @@ final class AdminCall<A> {
     }
 
     private void forwardToTarget(ReplicaId target) {
-        // Give up before the caller does, so that the caller learns which replica is unresponsive.
+        // Time out before the caller does, so that the error can name the unresponsive replica.
         long timeoutNanos = Optional.ofNullable(Context.current().getDeadline())
                 .map(deadline -> deadline.timeRemaining(TimeUnit.NANOSECONDS) / 4 * 3)
                 .orElse(PeerAdminClient.TIMEOUT.toNanos());
@@ -166,7 +166,7 @@ final class AdminCall<A> {
                     if (status.getCode() == Status.Code.UNIMPLEMENTED) {
                         answers.onError(status.asRuntimeException());
                     } else {
-                        // Tools report this code as "unreachable".
+                        // Use the "no leader" code, because the admin tools show it to the operator as "unreachable".
                         end(AdminResponses.status(
                                 ADMIN_CODE_NO_LEADER,
                                 "replica " + target + " does not respond on its admin port; check that it is running"));

@@ -63,8 +63,8 @@ record AdminCaller(
 
     /** Returns the permission that the caller lacks for the action, or empty if the action is allowed. */
     Optional<AccessPermission> lacks(Action action, Resource resource, String name) {
-        // The progress of resending dead-letter messages is stored in an internal consumer group. Check the permissions
-        // of the original group instead.
+        // This internal consumer group only tracks the re-publishing of another consumer group's dead-letter messages.
+        // Check the permissions for that other one instead.
         String owner = resource == Resource.GROUP && name.startsWith(ResourceNames.REDRIVE_PREFIX)
                 ? name.substring(ResourceNames.REDRIVE_PREFIX.length())
                 : name;

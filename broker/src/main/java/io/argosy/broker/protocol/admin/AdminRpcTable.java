@@ -113,8 +113,8 @@ final class AdminRpcTable {
                         withinQuota(Resource.TOPIC, AdminRpcTable::restoredName, deleted::undeleteTopic)));
         row(
                 AdminGrpc.getUndeleteGroupMethod(),
-                // Requires the subscribe permission, because a restored group exposes the failure reasons that its
-                // consumers reported.
+                // Restoring a deleted consumer group requires the subscribe permission, because it exposes the error
+                // texts that its consumers reported.
                 toUndelete(Resource.GROUP, Action.SUBSCRIBE),
                 AuditRule.ofGroup("undelete group", UndeleteRequest::getDryRun),
                 atLeader(
@@ -212,7 +212,7 @@ final class AdminRpcTable {
         row(
                 AdminGrpc.getBuryMessageMethod(),
                 // Also requires the permission to read the topic, because the whole message becomes visible to all
-                // readers of the group's dead-letter queue.
+                // readers of the consumer group's dead-letter queue.
                 RequiredAccess.rights(request ->
                         List.of(group(Action.MANAGE, request.getGroup()), topic(Action.SUBSCRIBE, request.getTopic()))),
                 AuditRule.ofGroup("make a dead letter"),
@@ -441,8 +441,8 @@ final class AdminRpcTable {
      * transaction ID. A handle that is invalid or belongs to another broker group needs no permission, because the
      * request is rejected anyway.
      *
-     * <p>If this replica does not know the handle's topic, the caller needs the permission to manage the cluster. The
-     * leader may know the topic, and it does not check permissions again.
+     * <p>If this replica does not know the handle's topic, it demands the permission to manage the cluster. The leader
+     * may know the topic, and would execute the forwarded request without another permission check.
      */
     private List<AccessPermission> ofHandle(String handle) {
         return RecallHandle.decode(handle)

@@ -17,7 +17,7 @@ final class AuditEventDeduplicator {
 
     private record ReusableEvent(String change, long number, long nanos) {}
 
-    /** For each caller, the latest audit event that a repetition of the same admin change may reuse. */
+    /** Each caller's latest audit event. It is reused if the caller repeats the same admin change. */
     private final Map<String, ReusableEvent> noted = new LinkedHashMap<>();
 
     /**

@@ -153,7 +153,7 @@ final class AuditEventFormatter {
     private static String details(Message message, Set<String> without) {
         return message.getAllFields().entrySet().stream()
                 .filter(field -> field.getKey().getJavaType() != BYTE_STRING
-                        // The audit event has its own timestamp.
+                        // Omit the request's timestamp, because the audit event has its own.
                         && !field.getKey().getName().equals("changed_millis")
                         && !without.contains(field.getKey().getName()))
                 .map(field -> field.getKey().getName().replace('_', ' ') + ' ' + value(field.getValue()))

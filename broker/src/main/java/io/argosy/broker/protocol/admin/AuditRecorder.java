@@ -44,8 +44,8 @@ final class AuditRecorder {
     private static final int KEPT_OF_A_USER = 1_000;
 
     /**
-     * The number of audit events retained per category, for the categories that are not limited per user. These are the
-     * changes to users and permissions, and each kind of event caused by callers that are not users.
+     * The number of audit events retained in each category that has no per-user limit. Changes to users and permissions
+     * form one such category. Each kind of event from callers that are not users forms another.
      */
     private static final int KEPT = 10_000;
 
@@ -85,9 +85,9 @@ final class AuditRecorder {
     }
 
     /**
-     * Returns whether the audit log also records failed logins, denied requests and message reads. That requires a
-     * feature level at which each kind of event has its own retention limit, because such events would otherwise push
-     * out the records of admin changes.
+     * Returns whether the audit log also records failed logins, denied requests and message reads. These events could
+     * push the records of admin changes out of the bounded audit log. They are therefore recorded only from the feature
+     * level at which each kind of event has its own limit.
      */
     boolean recordsAllKinds() {
         return dependencies.state().features().isOn(Feature.AUDIT_ROOMS);

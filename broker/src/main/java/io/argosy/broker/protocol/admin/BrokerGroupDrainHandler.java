@@ -13,7 +13,7 @@ import io.argosy.proto.v1.Left;
 import io.argosy.server.session.ClientKind;
 import java.time.InstantSource;
 
-/** Handles the admin requests that drain, undrain and remove a broker group. They run on the group's leader. */
+/** Handles the admin requests that drain, undrain and remove a broker group. They run on its Raft leader. */
 final class BrokerGroupDrainHandler {
     private final AdminDependencies dependencies;
     private final InstantSource clock;

@@ -22,14 +22,14 @@ import java.time.InstantSource;
 import java.util.Optional;
 
 /**
- * Handles the admin requests for cluster settings, such as users and permissions. Any replica serves reads. Changes are
- * executed by the leader of the one broker group that owns the settings (their home group).
+ * Handles the admin requests for cluster settings, such as users and permissions. Any replica serves reads. One broker
+ * group owns the settings, and only its leader executes changes.
  */
 record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
 
     /**
-     * The maximum number of entries in one response that lists the permissions that clients were found to lack. If
-     * there are more, the operator grants the listed ones and asks again.
+     * The maximum number of missing permissions in one response. These are permissions that clients needed but did not
+     * have. If there are more, the operator grants the listed ones and asks again.
      */
     private static final int MISSING_MAX = 1000;
 

@@ -43,9 +43,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Handles the admin requests that list, describe and delete consumer groups, or remove a group's topics and filters.
- */
+/** Handles the admin requests that list, describe and delete consumer groups, or remove their topics and filters. */
 record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
 
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupHandler.class);
@@ -58,14 +56,14 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         AdminCaller operator = AdminCaller.current();
         Map<String, GroupSubscriptions> readings = parts.leading().clients().subscriptionsByGroup();
         SortedSet<String> all = new TreeSet<>(parts.state().progress().groups());
-        // Also list the groups with an invalid filter. Such a group has no stored state yet if all of its consumers'
-        // filters were rejected.
+        // Also list the consumer groups that have an invalid filter. If all their filters were rejected, they have no
+        // stored state yet.
         readings.forEach((name, reading) -> {
             if (reading.hasInvalidFilter()) {
                 all.add(name);
             }
         });
-        // Also list the groups of remoting consumers, because a group of broadcasting consumers has no stored state.
+        // Also list the consumer groups of remoting clients, because those that broadcast have no stored state.
         all.addAll(parts.leading().remotingGroups().names());
         List<String> after = all.stream()
                 .filter(name -> name.compareTo(request.getAfter()) > 0)
@@ -104,8 +102,8 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         if (parts.state().progress().group(request.getName()).isPresent()) {
             describeSettled(request, call);
         } else {
-            // The group may exist without being stored yet, because a consumer gets its first messages shortly before
-            // its group is written to the log. Wait until the writes in flight are applied.
+            // The consumer group may be in use but not stored yet, because a consumer gets its first messages shortly
+            // before the log records the consumer group. Wait until the writes in flight are applied.
             parts.consuming().whenApplied(Context.current().wrap(() -> describeSettled(request, call)));
         }
     }
@@ -114,7 +112,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         List<RefusedFilter> rejected = new TopicAndGroupStatistics(parts).rejectedFilters(request.getName());
         RemotingGroupRegistry remoting = parts.leading().remotingGroups();
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
-        // A group has no stored state if its consumers broadcast, or if all of its filters were rejected.
+        // A consumer group has no stored state if its members broadcast, or if all of its filters were rejected.
         Optional<GroupView> found = parts.state()
                 .progress()
                 .group(request.getName())
@@ -232,8 +230,8 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         parts.leading().remotingGroups().forget(name, anyTopic -> true);
         parts.leading().offsetConsumers().groupDeleted(name);
         if (!stored) {
-            // A broadcast group has no stored offsets. It is fully deleted by now, and there is nothing to keep for a
-            // later restore.
+            // A consumer group in broadcast mode has no stored offsets. It is fully deleted by now, and there is
+            // nothing to keep for a later restore.
             call.end(AdminResponses.OK);
             return;
         }
@@ -248,7 +246,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
                                 .build()));
     }
 
-    /** Rejects the request and returns true if the group has, or may have, connected consumers. */
+    /** Rejects the request and returns true if the consumer group has, or may have, connected members. */
     static boolean rejectIfConnected(AdminDependencies parts, String name, AdminCall<?> call) {
         List<String> clients = parts.leading().clients().clientsOf(name);
         if (!clients.isEmpty()) {
@@ -260,7 +258,7 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Rejects the request and returns true if the leader changed so recently that it may not know all consumers of the
+     * Rejects the request and returns true if the leader has just changed and may not know all members of the consumer
      * group yet.
      */
     private static boolean rejectAfterFailover(AdminDependencies parts, String name, AdminCall<?> call) {
@@ -311,14 +309,15 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
                 "there is no consumer group " + name + "; run 'argosy group list' to list the consumer groups");
     }
 
-    /** Returns the filters that the group's live consumers use for the topic. */
+    /** Returns the filters that the consumer group's live members use for the topic. */
     private Set<MessageFilter> filters(String group, String topic) {
         return parts.leading().clients().filters(group, topic).orElse(Set.of());
     }
 
     /**
-     * Returns the consumer group's filters for the topic, for display. If the client registry has none, falls back to
-     * the filters that the group's remoting consumers sent when they joined, which a new leader learns sooner.
+     * Returns the consumer group's filters for the topic, for display. They normally come from the client registry. If
+     * it has none, the filters that remoting clients sent when they joined are used, because a new leader learns those
+     * sooner.
      */
     private Stream<GroupFilter> shownFilters(String group, String topic) {
         Set<MessageFilter> all = filters(group, topic);

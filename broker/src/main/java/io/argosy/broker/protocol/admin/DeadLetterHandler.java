@@ -144,7 +144,10 @@ record DeadLetterHandler(AdminDependencies parts) {
         parts.consuming().redrive(request.getGroup(), letters, options, answer);
     }
 
-    /** Validates the group name and parses the filter. Rejects the request and returns empty if either is invalid. */
+    /**
+     * Validates the consumer group's name and parses the filter. Rejects the request and returns empty if either is
+     * invalid.
+     */
     private static Optional<MessageFilter> filter(String group, String tags, String sql, AdminCall<?> call) {
         Optional<String> problem = ResourceNames.groupProblem(group);
         if (problem.isEmpty()) {

@@ -49,8 +49,8 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
         if (call.failsPrecondition(startProblem(name, settings))) {
             return;
         }
-        // A consumer group created without settings gets change timestamp 0. The newest settings are copied between
-        // broker groups, so its defaults could otherwise override settings made elsewhere.
+        // Give a consumer group that is created without settings the oldest possible change time, 0. The newest
+        // settings win across the cluster, so its defaults could otherwise override settings made on other brokers.
         long changedMillis = settings.equals(ConsumerGroupSettings.NONE)
                 ? 0
                 : call.changeTime(request.getChangedMillis(), clock.millis());
@@ -127,9 +127,9 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the acknowledgement timeout that the request sets. Returns empty while the feature level does not allow
-     * this setting in the log. That loses nothing, because a request for anything but the default has already been
-     * rejected.
+     * Returns the acknowledgement timeout that the request sets. Returns empty while the cluster's feature level is too
+     * low to store this setting. In that case the request can only contain the default, because other values were
+     * rejected earlier.
      */
     private Optional<Duration> ackTimeout(ConfigureGroupRequest request) {
         return request.hasAckTimeoutMillis() && parts.state().features().isOn(Feature.ACK_TIMEOUT)
@@ -138,9 +138,8 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the requested policy for when a consumer group fails to process all of its messages: back off or
-     * continue. Returns empty while the feature level does not allow this setting in the log; every group then uses the
-     * default.
+     * Returns the requested policy for a consumer group that fails on every message: slow down or continue. Returns
+     * empty while the cluster's feature level is too low to store this setting, so the default applies.
      */
     private Optional<ConsumerGroupSettings.AllFailPolicy> ifAllFail(ConfigureGroupRequest request) {
         if (!request.hasIfAllFail() || !parts.state().features().isOn(Feature.GROUPS_WAIT)) {
@@ -188,7 +187,7 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
         return request.build();
     }
 
-    /** Returns the group's effective settings, including defaults. */
+    /** Returns the consumer group's effective settings, including defaults. */
     static GroupSettingsInfo info(ReplicatedState state, String name) {
         ConsumerGroupSettings own = state.progress().settings(name);
         GroupSettingsInfo.Builder info = GroupSettingsInfo.newBuilder()

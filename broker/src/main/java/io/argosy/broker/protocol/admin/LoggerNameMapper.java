@@ -63,8 +63,9 @@ final class LoggerNameMapper {
     }
 
     /**
-     * Returns whether the Argosy package exists. It checks the class path instead of the loggers, because a package has
-     * no logger until its classes are loaded, as with the leader's classes on a follower.
+     * Returns whether the Argosy package exists on the class path. The existing loggers would not tell, because a
+     * package has no logger until its classes are loaded. For example, a follower may never have loaded the leader's
+     * classes.
      */
     private static boolean exists(String name) {
         return name.matches(PACKAGE)

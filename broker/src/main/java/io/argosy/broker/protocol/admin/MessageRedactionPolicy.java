@@ -53,9 +53,9 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
     }
 
     /**
-     * Returns whether the operator may read the reasons that consumers reported for failed messages. A reason may quote
-     * the message and is also stored in the group's dead-letter queue. The operator therefore needs the subscribe
-     * permission on both the topic and that queue.
+     * Returns whether the operator may read the error texts that consumers reported for failed messages. Such a text
+     * may quote the message, and is also stored in the consumer group's dead-letter queue. The operator therefore needs
+     * the subscribe permission on both the topic and that queue.
      */
     boolean readsFailures(int topicId, String group) {
         return reads(topicId) && operator.may(Action.SUBSCRIBE, Resource.TOPIC, DEAD_LETTER_PREFIX + group);

@@ -55,8 +55,8 @@ final class MessageSearchCommands {
         private final Semaphore searches;
 
         /**
-         * A permit that lets one search wait when the limit on concurrent searches is reached. Waiting is worthwhile
-         * because most searches are short.
+         * Lets one further search wait when the limit on concurrent searches is reached. Waiting is worthwhile because
+         * most searches are short.
          */
         private final Semaphore waiting = new Semaphore(1);
 
@@ -158,8 +158,8 @@ final class MessageSearchCommands {
     }
 
     /**
-     * Returns whether a user is searching by ID or key. The response may then have to omit the number of bytes read,
-     * because that number would reveal whether a topic that the user may not see has a matching message.
+     * Returns whether a user is searching by message ID or key. The response may then have to omit the number of bytes
+     * read. That number would reveal a match in a topic that the user may not see.
      */
     private static boolean isGuess(String idOrKey) {
         return AdminCaller.current().isUser() && !idOrKey.isEmpty();

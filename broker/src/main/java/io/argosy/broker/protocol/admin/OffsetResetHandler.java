@@ -108,7 +108,7 @@ record OffsetResetHandler(AdminDependencies parts) {
         if (request.getAheadOnly()) {
             to = Math.max(from, to);
         }
-        // A group that never read the topic and starts at the latest offset has no unread messages.
+        // A consumer group that never read the topic and starts at the latest offset has no unread messages.
         boolean atEnd = progress.isEmpty()
                 && parts.state().progress().settings(request.getGroup()).startsAtTheEnd();
         long unread = atEnd ? 0 : progress.map(QueueView::lag).orElse(max - min);

@@ -17,8 +17,8 @@ import java.util.function.Predicate;
 record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
 
     /**
-     * How many index rows a scan may visit per allowed message lookup. Visiting a row costs much less than looking up
-     * its message.
+     * A scan may visit this many times as many index rows as it may look up messages. Visiting a row costs much less
+     * than looking up its message.
      */
     private static final int ROWS_PER_LOOKUP = 20;
 

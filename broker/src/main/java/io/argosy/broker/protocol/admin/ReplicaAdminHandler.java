@@ -177,8 +177,8 @@ final class ReplicaAdminHandler {
             call.end(AdminResponses.invalid("the scrub rate in bytes per second must be below " + Long.MAX_VALUE));
             return;
         }
-        // Read the status before starting the scrub, because the caller detects completion by waiting for the count of
-        // finished scrubs to exceed the count in this response.
+        // Read the status before starting the checksum verification (scrub). The response has the number of finished
+        // scrubs, and the caller waits for that number to increase.
         ScrubStatus now = dependencies.node().scrubStatus();
         if (request.getBegin()) {
             log.info("scrub requested bytesPerSecond={}", request.getBytesPerSecond());

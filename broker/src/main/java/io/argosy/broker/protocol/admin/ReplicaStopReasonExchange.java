@@ -29,8 +29,8 @@ public final class ReplicaStopReasonExchange {
     private static final long TIMEOUT_MILLIS = 500;
 
     /**
-     * How long a replica may still appear responsive after it has reported that it is stopping. If it is responsive
-     * after that time, it is assumed to have restarted.
+     * A replica may keep responding for this long after it has reported that it is stopping. If it responds later than
+     * that, it is assumed to have restarted.
      */
     private static final long GRACE_MILLIS = 5_000;
 

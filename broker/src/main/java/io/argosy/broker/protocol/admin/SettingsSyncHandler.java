@@ -10,8 +10,9 @@ import java.security.SecureRandom;
 final class SettingsSyncHandler {
     private final AdminDependencies dependencies;
     /**
-     * A random number that is added to the settings revision in each response, so that a caller does not mistake a
-     * revision from another broker process for one that it has already copied.
+     * A random number, chosen at startup, that is added to the settings revision in each response. Callers skip a
+     * revision that they have already copied. Without this number, two broker processes could report the same revision
+     * for different settings.
      */
     private final long process = new SecureRandom().nextLong();
 

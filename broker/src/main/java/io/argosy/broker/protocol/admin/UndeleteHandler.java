@@ -38,7 +38,7 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
     private static final String GROUP = "group";
     private static final int CONSUMERS_SHOWN = 10;
 
-    /** Returns the name that the topic or group will have once it is restored. */
+    /** Returns the name that the topic or consumer group will have once it is restored. */
     static String newName(UndeleteRequest request) {
         return request.getNewName().isEmpty() ? request.getName() : request.getNewName();
     }
@@ -153,9 +153,9 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the consumers, by group, that could skip messages if a deleted topic were restored. Consumers read and
-     * commit by topic name, so they may hold offsets of a newer topic with the same name. For example, a consumer at
-     * offset 50 in the deleted topic and 212 in the newer one would skip offsets 50 to 211.
+     * Returns the consumers that could skip messages if a deleted topic were restored, keyed by consumer group.
+     * Consumers read and commit by topic name, so they may hold offsets of a newer topic with the same name. For
+     * example, a consumer at offset 50 in the deleted topic and 212 in the newer one would skip offsets 50 to 211.
      */
     private SortedMap<String, SortedSet<String>> withOtherOffsets(TopicView old, UndeleteRequest request) {
         String name = newName(request);

@@ -48,8 +48,8 @@ public final class BrokerGroupConnections implements AutoCloseable {
     record Target(String group, String address) {}
 
     /**
-     * Returns the other broker groups that have a connected replica, sorted by name. A group without a leader can still
-     * serve its settings.
+     * Returns the other broker groups that have a connected replica, sorted by name. Those without a leader are
+     * included, because any replica can serve the settings.
      */
     List<Target> targets() {
         return others.get().stream()

@@ -93,7 +93,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * Creates an empty cache.
      *
      * @param interval the time between requests to a name server
-     * @param dataDirectory the directory that stores the locations of the other groups' FIFO topics
+     * @param dataDirectory the directory for the file that records which other broker group hosts each FIFO topic
      */
     public BrokerGroupRouteCache(
             String ownGroup,
@@ -146,8 +146,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     /**
-     * Returns a number that changes whenever the given replica of this group restarts, or 0 if no name server has
-     * reported it.
+     * Returns a number that changes whenever the given replica of this broker group restarts, or 0 if no name server
+     * has reported the replica.
      */
     public long process(int replicaId) {
         return own.stream()
@@ -240,8 +240,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                     + " Start that broker group. If it is permanently lost, run 'argosy topic create " + topic
                     + " --type fifo'");
         }
-        // Choose the broker group that creates the topic by the same rule that routes clients to it (D18), so that two
-        // groups never both create the topic.
+        // Choose the broker group that creates the topic. Clients are routed by the same rule (design decision D18), so
+        // two broker groups never both create it.
         List<BrokerGroup> all = new ArrayList<>(groups());
         all.add(own.orElseGet(this::unregistered));
         return RouteEncoder.creator(topic, all)
@@ -250,8 +250,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     /**
-     * Returns a stand-in description of this broker group that contains only this replica. It is used while no name
-     * server reports the group.
+     * Returns a stand-in description of this broker group that contains only this replica. It is used until a name
+     * server reports the real one.
      */
     private BrokerGroup unregistered() {
         List<Replica> onlySelf = List.of(new Replica(self, "", 0, "", true));

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A broker's view of the routes of the whole cluster. It combines the local group's routes with those of other broker
- * groups, which come from a name server.
+ * A broker's view of the topic routes of the whole cluster. It combines the routes of its own broker group with those
+ * of the others, which come from a name server.
  *
- * @param own the routes of this broker's own group
+ * @param own the routes of this broker group
  */
 public record ClusterRoutes(RouteSource own, BrokerGroupRouteCache others) implements RouteSource {
 
@@ -26,8 +26,8 @@ public record ClusterRoutes(RouteSource own, BrokerGroupRouteCache others) imple
     }
 
     /**
-     * Marks the local broker group as available even if it has no leader, unless a name server reports it as
-     * unavailable. A replica cannot tell a brief election from the loss of its majority.
+     * Treats this broker group as available even while it has no leader, unless a name server says otherwise. A replica
+     * alone cannot tell a brief election from the loss of its majority.
      */
     private BrokerGroup judged(BrokerGroup group) {
         return !group.available() && others.own().map(BrokerGroup::available).orElse(true)

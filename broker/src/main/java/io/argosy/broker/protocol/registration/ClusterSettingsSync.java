@@ -17,17 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies newer cluster settings (users and permissions) from other broker groups. The leader polls the other groups,
- * mostly the one that owns the settings, and proposes newer settings to its own log. In a new broker group, every
- * replica polls until it knows whether any settings exist.
+ * Copies newer cluster settings (users and permissions) from other broker groups. The leader polls them, mostly the one
+ * that owns the settings, and proposes newer settings to its own log. In a new broker group, every replica polls until
+ * it knows whether any settings exist.
  */
 public final class ClusterSettingsSync {
 
     private static final Logger log = LoggerFactory.getLogger(ClusterSettingsSync.class);
 
     /**
-     * Polls normally go to the broker group that owns the cluster settings. Every nth poll goes to the next group in
-     * turn instead, to discover whether the owner has changed.
+     * Polls normally go to the broker group that owns the cluster settings. One poll in this many goes to one of the
+     * others, in rotation, to discover whether the owner has changed.
      */
     private static final int OTHERS_EVERY = 5;
 

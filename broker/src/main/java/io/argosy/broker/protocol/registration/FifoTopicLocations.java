@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers, for each FIFO topic of another broker group, the group in which it was last seen. Name servers forget a
- * broker group that is down, when they restart or after a day at most. Without this record, the next send would then
- * auto-create the topic a second time and break its message order.
+ * Remembers which other broker group last hosted each FIFO topic. Name servers forget a broker group that is down: when
+ * they restart, or after a day at most. Without this record, the next send would then auto-create the topic a second
+ * time and break its message order.
  *
  * <p>The file {@code fifo-topics} in the data directory has one line per topic: its name, a space and the broker group.
  * Confined to the thread of {@link BrokerGroupRouteCache}.
@@ -59,8 +59,8 @@ final class FifoTopicLocations {
     }
 
     /**
-     * Replaces the recorded FIFO topics of the broker groups that a name server has reported, and keeps those of all
-     * other groups.
+     * Replaces the recorded FIFO topics of the broker groups that a name server has reported. The records of all other
+     * broker groups are kept.
      *
      * @param reported the FIFO topics of each reported broker group, which may be none
      */

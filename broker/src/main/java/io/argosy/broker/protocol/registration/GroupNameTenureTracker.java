@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks how long each name server has accepted this broker group under its name. Name servers store nothing on disk,
- * so after a restart they rely on this value: if two groups claim one name, the group that has held it longer keeps it
- * (docs/adr/0009).
+ * Tracks how long this broker group has been registered under its name with each name server. If two broker groups
+ * claim one name, the one that has held it longer keeps it (docs/adr/0009). Name servers store nothing on disk, so
+ * after a restart they learn this duration from the brokers.
  *
- * <p>The file {@code registrations} in the data directory has one line per name server: address, group UUID, seconds
- * held, and time of the last acceptance. A replica that loses the file counts as new, but the other replicas of its
- * group still have theirs. Confined to the registrar thread.
+ * <p>The file {@code registrations} in the data directory has one line per name server: address, broker group UUID,
+ * seconds held, and time of the last accepted registration. A replica that loses the file counts as new, but the other
+ * replicas still have theirs. Confined to the registrar thread.
  */
 public final class GroupNameTenureTracker {
 
@@ -34,8 +34,8 @@ public final class GroupNameTenureTracker {
     static final Duration FORGOTTEN_AFTER = Duration.ofDays(1);
 
     /**
-     * The shortest gap between accepted registrations that counts as an outage. An outage is not added to the time for
-     * which the broker group has held its name. Name servers normally respond every second.
+     * A gap this long between two accepted registrations counts as an outage; normally they are a second apart. An
+     * outage does not count toward the time for which the broker group has held its name.
      */
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -119,7 +119,7 @@ public final class GroupNameTenureTracker {
         boolean goesOn = seconds(nameServer, group) > 0;
         RegistrationAge held = byAddress.get(nameServer.toString());
         if (held == null || !goesOn) {
-            // Start the registration's age at one second, because 0 means that the group was never registered.
+            // Start the registration's age at one second, because 0 means that the broker group was never registered.
             held = new RegistrationAge(group, TimeUnit.SECONDS.toNanos(1), nowNanos);
             byAddress.put(nameServer.toString(), held);
         }

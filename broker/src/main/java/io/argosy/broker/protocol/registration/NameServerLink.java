@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The registration stream to one name server. While it is down, each heartbeat reconnects over a new channel, because a
- * failed channel backs off for up to two minutes and keeps its resolved address.
+ * The registration stream to one name server. While the stream is down, each heartbeat reconnects over a new gRPC
+ * channel. The failed channel is not reused, because it backs off for up to two minutes and keeps its old DNS result.
  */
 final class NameServerLink {
 

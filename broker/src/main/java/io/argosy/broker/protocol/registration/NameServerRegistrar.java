@@ -32,7 +32,10 @@ public final class NameServerRegistrar implements AutoCloseable {
     private static final int NEWS_MAX = 4096;
     private static final long LOOK_MILLIS = 1000;
 
-    /** How often, and at what interval, {@link #whenRegistered} checks before it stops waiting. */
+    /**
+     * The maximum number of checks that {@link #whenRegistered} makes, and the interval between them: two seconds in
+     * total.
+     */
     private static final int REGISTRATION_CHECKS = 400;
 
     private static final long REGISTRATION_CHECK_MILLIS = 5;
@@ -60,12 +63,13 @@ public final class NameServerRegistrar implements AutoCloseable {
     /**
      * Creates a registrar. All suppliers must be callable from any thread.
      *
-     * @param replicas the client and admin addresses of all replicas of the group, including this one
+     * @param replicas the client and admin addresses of all replicas of the broker group, including this one
      * @param namespaces the client namespaces that the cluster isolates
      * @param retries the consumer groups that have their own retry policies
-     * @param standing this replica's current Raft state; empty until the group is bootstrapped, and nothing is
+     * @param standing this replica's current Raft state; empty until the Raft group is bootstrapped, and nothing is
      *     registered until then
-     * @param held how long each name server has accepted the group; owned by this registrar from now on
+     * @param held how long the broker group has been registered with each name server; owned by this registrar from now
+     *     on
      */
     public NameServerRegistrar(
             RegistrarConfig config,
@@ -130,9 +134,9 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     /**
-     * Runs the task on the registrar thread once this replica has the topic with at least this many queues, and every
-     * name server that accepts this replica has acknowledged it. The task runs anyway after about two seconds.
-     * Callable from any thread.
+     * Runs the task once the topic is registered with the name servers, or after about two seconds at the latest. This
+     * replica must have the topic with at least {@code queueCount} queues. Every name server that accepts this replica
+     * must have acknowledged that. Callable from any thread; the task runs on the registrar thread.
      */
     public void whenRegistered(String topic, int queueCount, Runnable task) {
         thread.execute(() -> checkRegistration(topic, queueCount, task, REGISTRATION_CHECKS));
@@ -249,7 +253,8 @@ public final class NameServerRegistrar implements AutoCloseable {
             }
             links.forEach(link -> link.heartbeat(history, now.get().fence(config.self())));
         } else {
-            // This replica was removed from its group or has not joined one yet, so clients must not be routed here.
+            // This replica was removed from its Raft group or has not joined one yet, so clients must not be routed
+            // here.
             links.forEach(NameServerLink::disconnect);
         }
     }

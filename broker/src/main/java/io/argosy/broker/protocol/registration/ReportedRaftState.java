@@ -8,9 +8,9 @@ import java.util.UUID;
 /**
  * This replica's Raft state, as it is reported to the name servers.
  *
- * @param recoveryEpoch the number of forced recoveries of the group
+ * @param recoveryEpoch the number of forced recoveries of the broker group
  * @param leading whether this replica is the leader; only a leader claims the term at the name servers
- * @param replacedGroupUuid the group whose backup this one has taken over; otherwise empty
+ * @param replacedGroupUuid the broker group whose backup this one has taken over; otherwise empty
  */
 public record ReportedRaftState(
         String groupName,

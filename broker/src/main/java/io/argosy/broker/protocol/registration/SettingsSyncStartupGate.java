@@ -21,8 +21,8 @@ public final class SettingsSyncStartupGate {
     private static final Logger log = LoggerFactory.getLogger(SettingsSyncStartupGate.class);
 
     /**
-     * The number of polls (30 seconds) after which a new broker group that still lacks the cluster settings logs a
-     * warning.
+     * A new broker group logs a warning if it still lacks the cluster settings after this many polls. At two polls a
+     * second, that is 30 seconds.
      */
     static final int POLLS_MAX = 60;
 
@@ -39,7 +39,7 @@ public final class SettingsSyncStartupGate {
      * Creates the check that keeps a new broker group closed to clients until it has the cluster's settings.
      *
      * @param others the broker groups that may have settings; empty until a name server has responded
-     * @param groupSettingsTaken whether the group can stop waiting for consumer group settings; see
+     * @param groupSettingsTaken whether the wait for the consumer groups' settings is over; see
      *     {@link TopicAndGroupSettingsSync#isSynced}
      */
     public SettingsSyncStartupGate(
@@ -53,9 +53,9 @@ public final class SettingsSyncStartupGate {
         this.others = others;
     }
 
-    /** Returns whether the group accepts clients. Once true, the result stays true. */
+    /** Returns whether this broker group accepts clients. Once true, the result stays true. */
     public boolean isOpen() {
-        // A group that has topics is not new.
+        // A broker group that has topics is not new, so it need not wait for settings.
         if (!over && (topics.version() > 0 || (knowsUsers() && groupSettingsTaken.getAsBoolean()))) {
             over = true;
         }
@@ -63,9 +63,9 @@ public final class SettingsSyncStartupGate {
     }
 
     private boolean knowsUsers() {
-        // The users are known if this group has the cluster settings, or if no other group has any. The list of other
-        // groups is empty if all groups of a cluster start together, or if name servers have dropped the others as
-        // permanently gone.
+        // The users are known if this broker group has the cluster settings, or if no other broker group has any. There
+        // may be no others: all of them may be starting together, or name servers may have dropped them as permanently
+        // gone.
         return settings.current().isPresent()
                 || noneElsewhere
                 || others.get().filter(List::isEmpty).isPresent();

@@ -18,16 +18,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies newer topic and consumer group settings from other broker groups. The leader polls the groups in turn and
- * proposes the newer settings to its own log. In a new group, every replica polls until it has the consumer group
- * settings.
+ * Copies newer settings of topics and consumer groups from other broker groups. The leader polls those brokers in turn,
+ * and proposes the newer settings to its own log. In a new broker group, every replica polls until it has the settings
+ * of the consumer groups.
  */
 public final class TopicAndGroupSettingsSync {
     private static final Logger log = LoggerFactory.getLogger(TopicAndGroupSettingsSync.class);
 
     /**
-     * The number of polls (10 seconds) after which a new broker group stops waiting for other groups' topic and
-     * consumer group settings. It then accepts clients and copies the settings later.
+     * New brokers wait for the settings of topics and consumer groups before they accept clients. After this many
+     * polls, they stop waiting and copy the settings later. At two polls a second, that is 10 seconds.
      */
     private static final int POLLS_MAX = 20;
 
@@ -97,7 +97,7 @@ public final class TopicAndGroupSettingsSync {
     /**
      * The progress of copying another broker group's settings, which arrive in pages.
      *
-     * @param revision the other group's settings revision, as reported with the first page; 0 before that
+     * @param revision the revision of those settings, as reported with the first page; 0 before that
      * @param topicsVersion the version of the local topic list at that time; if it changes, the settings are fetched
      *     again for the new topics
      * @param next the token of the next page; empty after the last page
@@ -159,8 +159,8 @@ public final class TopicAndGroupSettingsSync {
             if (news.isEmpty() || !copies.getAsBoolean()) {
                 return CompletableFuture.completedFuture(news.isEmpty());
             }
-            // Leave out the settings that this broker group's feature level does not support yet. This page of settings
-            // then counts as incomplete, and is requested again until the level supports them.
+            // Leave out the settings that this broker group's feature level does not support yet. The page then counts
+            // as incomplete, and is requested again until the level has risen.
             boolean complete = !news.removeIf(copy -> !own.isSupported(copy));
             if (news.isEmpty()) {
                 return CompletableFuture.completedFuture(false);

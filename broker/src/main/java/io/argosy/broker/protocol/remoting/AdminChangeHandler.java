@@ -152,8 +152,8 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
     }
 
     /**
-     * Deletes a consumer group. A missing group is not an error, because RocketMQ's dashboard sends this request once
-     * for each broker name under which this broker group appears.
+     * Deletes a consumer group. It is not an error if none has that name, because RocketMQ's dashboard repeats this
+     * request for each broker name that this broker advertises.
      */
     void deleteGroup(RemotingRequest request) {
         var delete = DeleteGroupRequest.newBuilder().setName(request.text("groupName"));
@@ -182,9 +182,9 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
         } else {
             seek.setTimeMillis(millis);
         }
-        // Without isForce, a reset by time may only move offsets backward. A reset to an explicit offset is always
-        // applied: admin tools never set isForce for it, and they commit that offset beforehand, so it would never
-        // count as a move backward.
+        // Without isForce, a reset by time may only move offsets backward. A reset to an explicit offset is exempt from
+        // this rule. Admin tools never set isForce for it. They also commit that offset beforehand, so it would never
+        // look like a move backward.
         if (!seek.hasOffset() && request.textOr("isForce", "true").equals("false")) {
             seekBack(request, seek);
         } else {

@@ -131,8 +131,8 @@ record AdminClientInfoHandler(
     private record Member(RemotingClientSessions sessions, String group) {}
 
     /**
-     * Responds with the queues and settings of a consumer. A thread dump also requires the permission to manage the
-     * group.
+     * Responds with the queues and settings of a consumer. A request for a thread dump also requires the permission to
+     * manage the consumer group.
      */
     void state(RemotingRequest request) {
         boolean threads = request.flag("jstackEnable");
@@ -146,7 +146,7 @@ record AdminClientInfoHandler(
         });
     }
 
-    /** Delivers a stored message to a consumer's listener again, without changing the group's offsets. */
+    /** Delivers a stored message to a consumer's listener again, without changing the consumer group's offsets. */
     void deliver(RemotingRequest request) {
         checkManages(request, "redeliver messages");
         String id = request.text("msgId");
@@ -182,8 +182,8 @@ record AdminClientInfoHandler(
     }
 
     /**
-     * Finds the connected remoting consumer that the request names. The request may give the consumer's own client ID,
-     * or the longer ID that client listings show, which includes the group.
+     * Finds the connected remoting consumer that the request names. The request may give the consumer's own client ID.
+     * It may also give the longer ID that client listings show, which includes the consumer group.
      */
     private void find(RemotingRequest request, Consumer<Member> answer) {
         String group = request.text("consumerGroup");

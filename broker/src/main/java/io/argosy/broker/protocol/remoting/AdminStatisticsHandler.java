@@ -176,8 +176,8 @@ final class AdminStatisticsHandler {
     }
 
     private String progress(GroupQueueInfo queue) {
-        // Admin tools show pullOffset minus consumerOffset as the number of messages in flight, so include those
-        // messages in pullOffset.
+        // Admin tools compute the in-flight count as pullOffset minus consumerOffset, so pullOffset must include the
+        // messages in flight.
         long pulled = Math.max(queue.getPulledOffset(), done(queue) + queue.getInFlight());
         return tools.queue(queue.getTopic(), queue.getQueueId()) + ":{\"brokerOffset\":" + queue.getMaxOffset()
                 + ",\"consumerOffset\":" + done(queue) + ",\"lastTimestamp\":" + queue.getLastConsumedMillis()
@@ -200,8 +200,8 @@ final class AdminStatisticsHandler {
     }
 
     private MessageRateTracker.CounterHistory done(String group, String topic, List<GroupQueueInfo> queues) {
-        // All unknown groups and topics share one counter, so that queries for them cannot evict the counters of
-        // existing groups.
+        // All unknown consumer groups and topics share one counter, so that queries for them cannot evict the counters
+        // of real ones.
         return sample(
                 queues.isEmpty() ? "" : "group " + group + ' ' + topic, sum(queues, AdminStatisticsHandler::done));
     }

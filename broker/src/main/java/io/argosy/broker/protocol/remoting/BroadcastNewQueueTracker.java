@@ -18,8 +18,8 @@ import java.util.function.ToIntFunction;
 final class BroadcastNewQueueTracker {
 
     /**
-     * How long a newly added queue is tracked, which is ten times the interval at which clients refresh their routes. A
-     * consumer that has not pulled the queue on this connection by then is assumed to pull it from another replica.
+     * How long a newly added queue is tracked: ten times the clients' route refresh interval. If the consumer has not
+     * pulled the queue on this connection by then, it is assumed to pull from another replica.
      */
     static final Duration RETENTION = Duration.ofMinutes(5);
 

@@ -26,7 +26,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Handles messages that a remoting consumer failed to process. The consumer commits past such a message, so a delayed
- * copy is stored in the retry topic of its group. After the last attempt, the copy goes to the dead-letter queue.
+ * copy is stored in its consumer group's retry topic. After the last attempt, the copy goes to the dead-letter queue.
  */
 record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier senders) {
 
@@ -44,9 +44,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     void sendBack(RemotingRequest request) {
         String group = request.text("group");
         long position = request.number("offset");
-        // If the message's encoded position marks it as a retry, use the group's retry topic. The request's originTopic
-        // is unreliable, because the client reads it from the message after the application's listener may have changed
-        // it.
+        // If the message's encoded position marks it as a retry, look it up in the consumer group's retry topic. The
+        // request's originTopic is unreliable: the client copies it from the message, which the application may have
+        // modified.
         String named = MessageQueuePosition.decode(position).retry()
                 ? ResourceNames.RETRY_PREFIX + group
                 : request.textOr("originTopic", "");
@@ -69,9 +69,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     }
 
     /**
-     * Returns whether the message that was read is the one that the consumer failed to process. It can be another one
-     * if the encoded position names no topic: the lookup then uses the topic in the request, which the application may
-     * have changed.
+     * Returns whether the message that was read is the one that the consumer failed to process. If the encoded position
+     * has no topic, the lookup uses the topic in the request. The application may have changed that topic, so the
+     * lookup can find another message.
      */
     private static boolean isRequested(
             RemotingRequest request, long position, MessageQueuePosition place, Message read) {
@@ -107,10 +107,12 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     }
 
     /**
-     * Returns how many delivery attempts have failed for a message that a consumer has sent to its retry topic. Before
-     * 5.1.1, Java consumers that process in order leave the latest failure out of the message's retry count, so 1 is
-     * added for them. The message's delay level reveals such a consumer, because all versions derive the level from the
-     * count without the latest failure.
+     * Returns how many delivery attempts have failed for a message that a consumer has sent to its retry topic. This is
+     * normally the message's retry count.
+     *
+     * <p>Before RocketMQ 5.1.1, ordered Java consumers leave the latest failure out of that count, so 1 is added for
+     * them. They are recognized by the delay level. All versions compute that level without the latest failure, so it
+     * matches the count only for these consumers.
      */
     private static long failedAttempts(RemotingMessageCodec.SentMessage copy) {
         long count = copy.reconsumeTimes();
@@ -184,8 +186,8 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     private Message copy(Message message, String topic, ClassicPart.Builder part, long delayMillis) {
         Message.Builder copy = Message.newBuilder();
         message.getUserPropertiesMap().forEach((name, value) -> {
-            // A send must not have certain properties, such as those of a message read from a dead-letter queue. Keep
-            // these among the remoting-only attributes instead.
+            // Some properties are forbidden in a send, such as those of a message read from a dead-letter queue. Store
+            // these as remoting-only attributes instead of user properties.
             if (MessageAttributeRules.property(name, value).isEmpty()) {
                 copy.putUserProperties(name, value);
             } else {
@@ -209,7 +211,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     }
 
     /**
-     * Stores a copy of the message in the group's dead-letter queue.
+     * Stores a copy of the message in the consumer group's dead-letter queue.
      *
      * @param topic the topic that the server read the message from, or that the client sent it to
      */
@@ -218,8 +220,8 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         ClassicPart part = RemotingMessageProperties.of(message);
         String origin = RemotingMessageProperties.property(message, RemotingProperties.RETRY_TOPIC)
                 .orElse(topic);
-        // Include the fields of a send response, because a client that sent the failed message to its retry topic
-        // itself expects them.
+        // Respond with the fields of a send response. The client may have issued this request as an ordinary send to
+        // its retry topic, and then expects them.
         String offsetId = ids.ofPending(request, 0).text();
         Map<String, String> fields = Map.of("msgId", offsetId, "queueId", "0", "queueOffset", "0");
         QueueName source = new QueueName(topic, part.getOriginQueueId());

@@ -5,10 +5,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Assigns a sender ID to each remoting send request. The leader treats two messages with the same message ID and the
- * same sender ID as duplicates. A message that an application sends twice keeps its message ID but must be stored
- * twice, so the second request gets a new sender ID. All other requests share a sender ID, because only then can they
- * be batched into one log entry. Thread-safe.
+ * Assigns a sender ID to each send request of RocketMQ's remoting protocol. The leader drops a message as a duplicate
+ * if both its message ID and its sender ID repeat. Thread-safe.
+ *
+ * <p>An application may deliberately send one message object twice. It keeps its message ID but must be stored twice,
+ * so the second request gets a new sender ID. All other requests share a sender ID, because only then can they be
+ * batched into one log entry.
  */
 final class DedupSenderIdAllocator {
 

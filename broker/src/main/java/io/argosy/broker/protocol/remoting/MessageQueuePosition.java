@@ -1,8 +1,8 @@
 package io.argosy.broker.protocol.remoting;
 
 /**
- * The queue and offset of a message. A message ID that names no topic ({@link OffsetMessageIds}) encodes them in one
- * number: 1 bit that marks a consumer group's retry topic, 16 bits for the queue and 46 bits for the offset.
+ * The queue and offset of a message. Some message IDs ({@link OffsetMessageIds}) pack both into one number, without the
+ * topic. The layout is 1 bit that marks a retry topic, 16 bits for the queue and 46 bits for the offset.
  */
 record MessageQueuePosition(boolean retry, int queueId, long offset) {
 

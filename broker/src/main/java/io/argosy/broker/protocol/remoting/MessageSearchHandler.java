@@ -57,8 +57,8 @@ record MessageSearchHandler(
         }
         at(request, topic, location.get().place(), found -> {
             if (found.isEmpty()) {
-                // Nothing is stored at that offset. The text may only look like an offset ID, so search for it as a
-                // producer-generated message ID.
+                // Nothing is stored at that offset. The text may be a producer-generated message ID that only looks
+                // like a broker-generated one, so search for it as such.
                 request.next(() -> find(request, topic, key, ""));
             } else {
                 answer(request, topic, found, OffsetMessageIds.Id.parse(key));
@@ -144,9 +144,9 @@ record MessageSearchHandler(
     /**
      * Responds with the messages that a lookup has found.
      *
-     * @param asked the broker-generated ID (offset ID) that the client searched for, if any. The producer-generated ID
-     *     is then omitted from the results, because the client would compare that ID with its query and discard the
-     *     results
+     * @param asked the broker-generated message ID that the client searched for, if any. The results then omit the
+     *     producer-generated ID. Otherwise the client would compare that ID with its query, see a mismatch and discard
+     *     them.
      */
     private void answer(
             RemotingRequest request, String topic, List<Message> messages, Optional<OffsetMessageIds.Id> asked) {

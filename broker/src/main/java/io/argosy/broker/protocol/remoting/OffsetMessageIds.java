@@ -204,8 +204,9 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     }
 
     /**
-     * Decodes a broker-generated message ID into topic, queue and offset. An ID that encodes no topic looks like a
-     * producer-generated ID, so it is accepted only if the address in it belongs to this broker group or is unset.
+     * Decodes a broker-generated message ID into topic, queue and offset. If the ID encodes no topic, it could just as
+     * well be a producer-generated ID. It is then accepted only if the address in it is unset or belongs to this broker
+     * group.
      */
     Optional<Location> locate(RemotingRequest request, Id id, String named) {
         boolean isOurs = isComplete(id.position)

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the remoting producer groups that have open transactions. It reads the replicated state and log instead of
- * remembering sends, because the replica that received a transactional message may be gone when the producer must be
- * asked for the outcome.
+ * Finds the producer groups of RocketMQ remoting clients that have open transactions. The broker must later ask one of
+ * their producers for each outcome. By then, the replica that received the send may be gone. This class therefore reads
+ * the replicated state and log instead of remembering sends.
  */
 public final class OpenTransactionScanner {
 
@@ -62,8 +62,8 @@ public final class OpenTransactionScanner {
     private volatile long nextNanos;
     private volatile Map<String, Set<String>> open = Map.of();
 
-    // The progress of the current pass over all open transactions, which may take several scans: the results so far and
-    // the next position. Only the thread that has set `scanning` uses these two fields.
+    // The results so far, and the next position, of the current pass over all open transactions. A pass may take
+    // several scans. Only the thread that has set `scanning` uses these two fields.
     private final Map<String, Set<String>> foundInPass = new HashMap<>();
     private PendingMessageTable.DueTicket next = FIRST;
 

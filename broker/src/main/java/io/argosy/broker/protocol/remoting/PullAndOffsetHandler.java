@@ -73,16 +73,15 @@ final class PullAndOffsetHandler {
     private static final long NO_RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * How long a pull is delayed before it is redirected to another replica because this one does not know the
-     * consumer's filter. The delay prevents a tight loop while no replica knows it.
+     * If this replica does not know a consumer's filter, it redirects the pull to another replica after this delay. The
+     * delay prevents a tight loop while no replica knows the filter.
      */
     private static final long REDIRECT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final String SQL = "SQL92";
 
     /**
-     * The consumer group name that is used to read a message for a request that names no group. No offsets are
-     * committed for it.
+     * The stand-in consumer group for reading a message when the request names none. No offsets are committed for it.
      */
     static final String TOOLS = "TOOLS_CONSUMER";
 
@@ -152,9 +151,10 @@ final class PullAndOffsetHandler {
     }
 
     /**
-     * Returns whether a Go client's pull cannot be served until a heartbeat on its connection supplies the filter. A Go
-     * push consumer labels every pull as tag-filtered even if it has an SQL filter, which it cannot evaluate itself.
-     * Such a pull is redirected to another replica, which has normally received a heartbeat.
+     * Returns whether a Go client's pull cannot be served here, because no heartbeat on this connection has supplied
+     * its filter yet. The pull itself does not tell: a Go push consumer claims a tag filter even if it has an SQL
+     * filter. The client cannot apply an SQL filter itself. Such a pull is redirected to another replica, which has
+     * normally received a heartbeat.
      */
     private static boolean needsHeartbeat(RemotingRequest request) {
         String topic = request.text("topic");
@@ -175,8 +175,8 @@ final class PullAndOffsetHandler {
         Optional<SubscriptionVersions> outdated = RemotingClientSessions.of(request)
                 .versions(group)
                 .filter(versions -> versions.isOutdated(topic, request.numberOr("subVersion", 0)));
-        // Fall back to another group member's filter only for SQL. Another member's tag filter could skip messages that
-        // this consumer wants.
+        // If this consumer's filter is unknown, borrow one from another member of its consumer group, but only for SQL.
+        // A borrowed tag filter could skip messages that this consumer wants.
         Optional<RawFilterExpression> known = type.equals(SQL)
                 ? RemotingClientSessions.of(request).filter(request, group, topic)
                 : RemotingClientSessions.of(request).subscribedFilter(group, topic);
@@ -311,7 +311,10 @@ final class PullAndOffsetHandler {
 
     // ---- offsets ----
 
-    /** Responds with the group's committed offset, or with {@link RemotingResponseCode#NOT_FOUND} if it certainly has none. */
+    /**
+     * Responds with the consumer group's committed offset, or with {@link RemotingResponseCode#NOT_FOUND} if it
+     * certainly has none.
+     */
     void committed(RemotingRequest request) {
         pendingCommits.afterCommit(request, () -> readCommitted(request));
     }
@@ -369,8 +372,8 @@ final class PullAndOffsetHandler {
 
     private static void update(RemotingRequest request, GroupQueue queue, long offset, Runnable done) {
         Consumer<BrokerError> onError = error -> {
-            // A missing topic is not an error, because consumers commit offsets for their group's retry topic before it
-            // exists.
+            // A missing topic is not an error, because consumers commit offsets for their consumer group's retry topic
+            // before it exists.
             if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
                 done.run();
             } else {
@@ -388,8 +391,9 @@ final class PullAndOffsetHandler {
     }
 
     /**
-     * Responds with the maximum offset of a queue. A broadcast consumer gets the minimum offset for a queue that was
-     * added while it ran, so that it skips no messages (see {@link BroadcastNewQueueTracker}).
+     * Responds with the maximum offset of a queue, at which a broadcast consumer starts to read. If the queue was added
+     * while that consumer ran, it gets the minimum offset instead, so that it skips no messages (see
+     * {@link BroadcastNewQueueTracker}).
      */
     void maxOffset(RemotingRequest request) {
         boolean added =

@@ -5,18 +5,18 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Keeps a connection's pulls on this replica for a few seconds before redirecting them to the replica that normally
- * serves their queue. The other replica may be shutting down, and may itself have just sent the client here. Its port
- * closes some seconds before its peers notice, and a client that is sent back to it stalls until the next route
- * refresh. Thread-safe.
+ * Waits a few seconds before redirecting a client's pulls to the replica that normally serves their queue. Thread-safe.
+ *
+ * <p>That replica may be shutting down, and may have just sent the client here. Its port closes some seconds before its
+ * peers notice. A client that was sent back in that time would stall until its next route refresh.
  */
 final class PullRedirectDelay {
 
     static final long STAY_MILLIS = Duration.ofSeconds(10).toMillis();
 
     /**
-     * The time after which the start of a delay before redirecting pulls is forgotten. The earlier pulls were
-     * redirected by then, so a pull that arrives later starts a new delay.
+     * How long the start time of a redirect delay is remembered. By then, the pulls that it delayed have been
+     * redirected, so a later pull starts a new delay.
      */
     static final long EXPIRY_MILLIS = Duration.ofMinutes(1).toMillis();
 
@@ -27,7 +27,7 @@ final class PullRedirectDelay {
     private final Map<Integer, Long> sinceMillis = new HashMap<>();
 
     /**
-     * Returns whether a consumer should keep pulling from the local replica for now, instead of being redirected to the
+     * Returns whether the consumer should keep pulling from this replica for now. Otherwise it is redirected to the
      * given replica, which normally serves the queue.
      */
     synchronized boolean shouldStay(int replica, long nowMillis) {

@@ -49,8 +49,8 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
     }
 
     /**
-     * Returns the queues that the allocation strategy assigns to one group member; none if {@code member} is not in
-     * {@code members}.
+     * Returns the queues that the allocation strategy assigns to one member of a consumer group; none if {@code member}
+     * is not in {@code members}.
      */
     static <Q> List<Q> share(String strategy, List<Q> queues, List<String> members, String member) {
         int rank = members.stream().sorted().toList().indexOf(member);

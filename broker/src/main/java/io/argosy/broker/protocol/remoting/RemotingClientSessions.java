@@ -55,9 +55,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The producer and consumer groups that the remoting client of one connection has registered with heartbeats. Each
- * group is a separate session, which the broker treats like a gRPC client with its own client ID and settings stream
- * (Telemetry). Operators therefore see each group as a client, and its permissions are checked in the same way.
+ * The sessions of one client connection that uses remoting, RocketMQ's older TCP protocol. The client registers its
+ * producer groups and consumer groups with heartbeats, and each becomes a session.
+ *
+ * <p>The broker treats a session like a gRPC client, with its own client ID and settings stream (Telemetry). Operators
+ * therefore see each session as a client, and its permissions are checked in the same way.
  */
 final class RemotingClientSessions implements RemotingClientState {
 
@@ -75,7 +77,10 @@ final class RemotingClientSessions implements RemotingClientState {
     /** The maximum number of producer and consumer groups that a client may register on one connection. */
     static final int GROUPS_MAX = 256;
 
-    /** The code of the broker-to-client request that makes a consumer fetch its group's members and rebalance. */
+    /**
+     * The code of the broker-to-client request that makes a consumer fetch the members of its consumer group and
+     * rebalance.
+     */
     private static final int MEMBERS_CHANGED = 40;
 
     /** The code of the broker-to-client request that resets a consumer's offsets in the queues of a topic. */
@@ -144,8 +149,8 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     /**
-     * Records that this client's consumer in the group has pulled from a queue, so that the queue no longer counts as
-     * newly added.
+     * Records that this client has pulled from a queue for the given consumer group, so that the queue no longer counts
+     * as newly added.
      */
     synchronized void pulled(RemotingRequest request, String group, String topic, int queueId) {
         Session session = sessions.get(clientId(group));
@@ -266,8 +271,8 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     /**
-     * Rejects a heartbeat that registers too many groups or subscriptions. They are limited because they stay in memory
-     * until the connection closes.
+     * Rejects a heartbeat that registers too many producer groups, consumer groups or subscriptions. They are limited
+     * because they stay in memory until the connection closes.
      */
     private synchronized void checkLimits(String clientName, Map<String, Settings> settings) {
         Set<String> ids = new HashSet<>(sessions.keySet());
@@ -361,7 +366,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 .filter(problem -> problem.code == RemotingResponseCode.NO_PERMISSION);
     }
 
-    /** Ends the session of a group that the client has shut down. */
+    /** Ends the session of a producer or consumer that the client has shut down. */
     void unregister(RemotingRequest request) {
         String clientName = request.text("clientID");
         Optional<String> consumer = request.find("consumerGroup").filter(group -> !group.isEmpty());
@@ -435,7 +440,7 @@ final class RemotingClientSessions implements RemotingClientState {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.versions);
     }
 
-    /** Returns the filter with which the client subscribes to the topic in the group. */
+    /** Returns the filter with which this client subscribes to the topic in the given consumer group. */
     synchronized Optional<RawFilterExpression> subscribedFilter(String group, String topic) {
         return Optional.ofNullable(sessions.get(clientId(group)))
                 .flatMap(session -> session.lastSettings)
@@ -457,11 +462,12 @@ final class RemotingClientSessions implements RemotingClientState {
                 .findFirst();
     }
 
-    /** Responds with the IDs of the consumer group members among which the client divides the queues of its topics. */
+    /** Responds with the IDs of the consumer group members with which this client splits the queues of its topics. */
     static void members(RemotingRequest request) {
         String group = request.text("consumerGroup");
         if (of(request).awaitsHeartbeat(group)) {
-            // After an error a consumer keeps its queues. A list without its ID would make it stop reading.
+            // Respond with an error, after which the consumer keeps its queues. A member list that lacks its ID would
+            // make it stop reading.
             request.fail("the consumer has not sent a heartbeat on this connection yet; try again");
             return;
         }
@@ -469,8 +475,8 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     /**
-     * Returns whether the client may be a consumer of the group that is missing from the member list. Behind a load
-     * balancer a client has only one connection to the broker group. When that connection is replaced, the client is no
+     * Returns whether this client may belong to the consumer group although the member list lacks it. This happens
+     * behind a load balancer, where a client has only one connection to the brokers. After a reconnect, it is not a
      * member until its next heartbeat, up to 30 s later.
      */
     private synchronized boolean awaitsHeartbeat(String group) {
@@ -478,7 +484,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 && routes.ownGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
     }
 
-    /** Looks up the member IDs of the group and passes them to the action, or rejects the request. */
+    /** Looks up the member IDs of the consumer group and passes them to the action, or rejects the request. */
     static void members(RemotingRequest request, String group, Consumer<List<String>> action) {
         WatchRequest lookup = WatchRequest.lookup(group, List.of(), "");
         new RemotingApiCall(request, group, TIMEOUT)
@@ -576,8 +582,8 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         /**
-         * Asks the leader whether the client is permitted to use a changed subscription. A separate request is needed,
-         * because the pending long poll for the group's members still carries the old subscription.
+         * Asks the leader whether the client is permitted to use a changed subscription. The subscription is normally
+         * checked with the client's long poll for membership changes, but the current poll still carries the old one.
          */
         private void change(
                 RemotingRequest heartbeat,
@@ -595,8 +601,8 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         /**
-         * Records a subscription that the leader has authorized, so that other connections of the group can use its
-         * filters.
+         * Records a subscription that the leader has authorized, so that other connections of the same consumer group
+         * can use its filters.
          */
         private synchronized void recordFilters(RemotingRequest request, Subscription subscription) {
             Optional<Subscription> current = lastSettings.map(Settings::getSubscription);

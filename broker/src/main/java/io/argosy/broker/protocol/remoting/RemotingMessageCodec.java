@@ -61,8 +61,9 @@ final class RemotingMessageCodec {
     };
 
     /**
-     * The message properties that are not stored as properties. Each has its own field in the stored message, is
-     * generated on delivery, or would delay the message again if an application republished it.
+     * The properties of a remoting message that are left out of the stored message's property map. Some have a
+     * dedicated field there, and some are generated on delivery. The delay properties would delay the message again if
+     * an application republished it.
      */
     private static final Set<String> NOT_KEPT = Set.of(
             RemotingProperties.TAGS,

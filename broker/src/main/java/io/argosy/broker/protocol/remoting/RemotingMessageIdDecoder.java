@@ -14,8 +14,8 @@ final class RemotingMessageIdDecoder {
     private static final int COUNTER_CHARS = 4;
 
     /**
-     * The maximum age of a message ID that counts as recent, meaning that the send may be an automatic retry. A client
-     * stops retrying within this time, and the first transaction status check comes only later, after 6 s.
+     * A send may be an automatic retry only if its message ID is at most this old. Clients stop retrying within this
+     * time. It is also shorter than the 6 s before a transaction's first status check.
      */
     private static final long RECENT_MILLIS = TimeUnit.SECONDS.toMillis(5);
 

@@ -54,8 +54,8 @@ public final class RemotingSendAdmission implements SendAdmission {
         if (illegalName.isPresent()) {
             return Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, illegalName.get()));
         }
-        // Test the permission with mayWrite first, because require also records a missing permission. A send that is
-        // allowed despite a missing permission is recorded by the leader instead.
+        // Call require only if mayWrite fails, because require records the missing permission for operators. If the
+        // send is let through anyway, the leader records it instead.
         if (!rights.mayWrite(user, topic)) {
             try {
                 rights.require(new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);

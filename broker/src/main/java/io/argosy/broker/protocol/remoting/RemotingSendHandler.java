@@ -123,8 +123,8 @@ final class RemotingSendHandler {
 
     /**
      * Returns the sender ID under which the leader deduplicates a transactional message. All automatic retries of one
-     * send get the same sender ID, because otherwise two copies would be stored and status checks would commit both. A
-     * message that the application deliberately sends again is marked by a property, and is not deduplicated.
+     * send get the same sender ID. Otherwise two copies would be stored, and status checks would commit both. If the
+     * application deliberately sends a message again, a property marks it, and it is not deduplicated.
      */
     private long senderOfHalf(String group, RemotingMessageCodec.SentMessage half, List<String> ids) {
         return RemotingMessageIdDecoder.isRecent(

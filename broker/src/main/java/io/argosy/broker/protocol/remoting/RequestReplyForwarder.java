@@ -21,8 +21,8 @@ import java.util.Set;
 
 /**
  * Forwards a reply in RocketMQ's request-reply messaging to the client that sent the request. Replies are not stored.
- * {@link ReplyTopicRouting} routes a reply to a broker group that the requesting client uses, and that client is
- * connected to each replica of the group.
+ * {@link ReplyTopicRouting} routes a reply to a broker group that the requesting client uses. That client is connected
+ * to every replica there, so any of them can reach it.
  */
 final class RequestReplyForwarder {
 

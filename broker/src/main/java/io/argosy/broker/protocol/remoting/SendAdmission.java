@@ -4,7 +4,7 @@ import io.argosy.broker.api.BrokerError;
 import java.util.List;
 import java.util.Optional;
 
-/** The checks that a broker applies to a send or a reply of a remoting client before it unpacks the request. Any thread. */
+/** The checks that a broker applies to a remoting client's send or reply before it unpacks the request. Thread-safe. */
 public interface SendAdmission {
 
     /**
@@ -28,8 +28,9 @@ public interface SendAdmission {
     List<byte[]> replyKeys();
 
     /**
-     * Returns whether the reply addresses in request messages are signed. This is false while the broker group may have
-     * older replicas, which support neither signed addresses nor the group's own reply topic.
+     * Returns whether reply addresses are signed in request-reply messaging. This is false while this broker group may
+     * still have replicas of an older version. Those support neither signed addresses nor a reply topic per broker
+     * group.
      */
     boolean signsReplyAddresses();
 }

@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 record SendUnpacker(DecompressionRateLimiter expansions) {
 
     /**
-     * The number of bytes charged to the sender's decompression rate limit for each message in a batch, to account for
-     * the cost of converting the message.
+     * Unpacking a batch costs CPU time for each message. To account for it, each message counts as this many bytes
+     * against the sender's decompression rate limit.
      */
     private static final int MESSAGE_COST_BYTES = 1 << 10;
 

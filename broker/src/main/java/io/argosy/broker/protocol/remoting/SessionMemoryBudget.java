@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Accounts for the memory of the producer and consumer groups, and their subscriptions, that one connection has
- * registered with heartbeats. The memory counts against the user's share of the broker-wide limit for client sessions.
- * Runs on the connection's thread.
+ * Accounts for the memory of one connection's sessions. A session is a producer group or consumer group, with its
+ * subscriptions, that the client has registered with heartbeats. The memory counts against the user's share of the
+ * broker-wide limit for sessions. Runs on the connection's thread.
  *
- * <p>A group stays charged for its largest heartbeat until it is unregistered, because calls in flight still refer to
- * its earlier subscriptions. A heartbeat that needs no additional memory is therefore never rejected.
+ * <p>A session's charge does not shrink until it is unregistered, because calls in flight still refer to its earlier
+ * subscriptions. A heartbeat that needs no additional memory is never rejected.
  */
 final class SessionMemoryBudget {
 

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Provides the broker address (RocketMQ's store host) that is written into messages for remoting clients. Clients
- * connect to it to return a failed message or to look a message up, and tools compare it with the master address in the
- * route. It is therefore the advertised address of the replica that routes name as master. Thread-safe.
+ * Provides the broker address (RocketMQ's "store host") that is written into messages for remoting clients. Clients
+ * connect to it to return a failed message or to look a message up. Tools expect it to equal the master's address in
+ * the topic route. It is therefore the advertised address of the replica that the route lists as master. Thread-safe.
  */
 final class StoreHostResolver {
 

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The version number ({@code subVersion}) of a consumer's subscription to each topic, as of one heartbeat. A pull with
- * a higher version may be for a filter that this replica has not received yet, because the Java client skips a
- * heartbeat while another one is in flight. Thread-safe.
+ * The version number ({@code subVersion}) of each of a consumer's subscriptions, as of one heartbeat. Pulls carry a
+ * version too. A higher one means that the filter may have changed without this replica knowing. That can happen
+ * because the Java client skips a heartbeat while another is in flight. Thread-safe.
  */
 final class SubscriptionVersions {
 
@@ -53,9 +53,9 @@ final class SubscriptionVersions {
     }
 
     /**
-     * Asks the client for its current subscription, and accepts the subscription's newer version number if the filter
-     * is unchanged. This is needed because clients also raise the version at each rebalance, and their next heartbeat
-     * may be 30 seconds away.
+     * Asks the client for its current subscription after a pull carried an unknown version number. If the filter is
+     * unchanged, the new version is accepted. Clients raise the version at every rebalance, and waiting for their next
+     * heartbeat could take 30 seconds.
      */
     void refresh(RemotingConnection connection, String group, String topic, RawFilterExpression known) {
         if (!connection.isWritable() || !asking.compareAndSet(false, true)) {

@@ -60,9 +60,9 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             return;
         }
         ClientConnection connection = call.connection();
-        // Validate a client on its first call on a connection, but a denied remote client on every call. Its connection
-        // may already be known, because a name server forwards the calls of authenticated and unauthenticated clients
-        // over the same connection.
+        // Normally a client is validated only on its first call on a connection. A blocked anonymous client is
+        // validated on every call, because it may share a connection that has already passed. A name server forwards
+        // the calls of all its clients, authenticated or not, over one connection.
         if (identity.isRemoteDenied() || !parts.clients().touchAgain(client, connection)) {
             Optional<BrokerError> problem = parts.rights()
                     .identityError(identity)

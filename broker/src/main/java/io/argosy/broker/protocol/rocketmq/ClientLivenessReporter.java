@@ -19,8 +19,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports this replica's live clients to the leader once a second. A new leader gets the full list, and after that only
- * the changes. On the leader itself, this class instead keeps the connections to the other replicas authenticated, so
- * that calls can be forwarded immediately after a leadership transfer.
+ * the changes.
+ *
+ * <p>The leader has nobody to report to. There, this class keeps the connections to the other replicas authenticated,
+ * so that it can forward calls immediately after a leadership transfer.
  */
 final class ClientLivenessReporter {
 
@@ -82,8 +84,8 @@ final class ClientLivenessReporter {
 
     private void report(View view, ReplicaId leader) {
         boolean everything = !reportedTo.equals(Optional.of(view));
-        // This liveness report does not ask the leader for transaction status checks, which would delay the response.
-        // Those are polled separately.
+        // Keep the leader from adding transaction status checks to its response, which would delay it. They are polled
+        // separately.
         ClientReport report =
                 clients.report(everything).toBuilder().setTellsAsked(true).build();
         if (report.getSeenCount() == 0 && report.getGoneCount() == 0) {

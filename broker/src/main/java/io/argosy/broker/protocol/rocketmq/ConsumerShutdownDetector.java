@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 final class ConsumerShutdownDetector {
 
     /**
-     * The time without a queue assignment query after which a consumer is presumed to be shutting down: the 5 s between
-     * queries, plus an allowance for network delay.
+     * A push consumer queries its queue assignment every 5 s. If no query arrives for this long, it is presumed to be
+     * shutting down. The extra 50 ms allow for network delay.
      */
     private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5_050);
 

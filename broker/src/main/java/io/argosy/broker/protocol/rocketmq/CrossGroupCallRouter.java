@@ -26,7 +26,7 @@ record CrossGroupCallRouter(
 
     @Override
     public void accept(IncomingCall call) {
-        // A send request does not name a broker group and may be large, so skip parsing it for a group name.
+        // A send request never names a broker group and may be large, so do not parse it for one.
         if (call.method() == ClientRpcMethod.SEND_MESSAGE) {
             send(call);
             return;
@@ -63,17 +63,16 @@ record CrossGroupCallRouter(
     /**
      * Returns whether the client's sends may be forwarded to another broker group while this one is being drained. The
      * Go and Rust clients need this, because they keep sending to read-only queues forever. The Argosy client and
-     * remoting clients are excluded: they follow route updates, and they end a transaction in the broker group to which
-     * they sent its message.
+     * remoting clients follow route updates instead. Forwarding would also break their transactions, which they commit
+     * at the broker that they sent the message to.
      */
     private static boolean mayGoElsewhere(ClientHeaders headers) {
         return !headers.forwarded() && !headers.argosy() && !headers.remoting();
     }
 
     /**
-     * Returns the broker group that takes over a client's sends while the local broker group is being drained, or empty
-     * if the messages must be stored locally. A client always gets the same group, so that its retries are
-     * deduplicated.
+     * Returns the broker group that takes over a client's sends while this one is being drained, or empty if the
+     * messages must be stored locally. A client always gets the same substitute, so that its retries are deduplicated.
      */
     static Optional<BrokerGroup> substitute(RouteSource routes, String topic, String clientId) {
         List<TopicQueues> places = routes.places(topic);

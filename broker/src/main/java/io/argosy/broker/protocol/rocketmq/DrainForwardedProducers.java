@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Records the most recent producers whose sends this replica has forwarded to another broker group, because its own
- * group is being drained for removal. Some clients never update their routes, and will fail once the drained group is
- * removed. Thread-safe.
+ * Records the producers that still send here while this broker group is being drained for removal. Their sends are
+ * forwarded to another broker group. Some clients never update their routes, and will fail after the removal. Only the
+ * most recent producers are kept. Thread-safe.
  */
 public final class DrainForwardedProducers {
 

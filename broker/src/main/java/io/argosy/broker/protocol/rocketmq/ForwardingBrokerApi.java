@@ -78,9 +78,9 @@ import java.util.function.Function;
 public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
 
     /**
-     * The number of the extra protobuf field that replicas add for remoting clients. In a send request it holds the
-     * sender ID, in a send response the message's location, and in a consumer request a flag that marks a remoting
-     * consumer.
+     * The number of an extra protobuf field that replicas add to gRPC messages on behalf of remoting clients. In a send
+     * request, it holds the sender ID. In a send response, it holds the message's location. In a consumer's request, it
+     * marks the consumer as a remoting client.
      */
     private static final int REMOTING_FIELD = PullHandlers.REMOTING_FIELD;
 

@@ -38,8 +38,8 @@ final class LeaderCallDispatcher {
     /** The queue of calls that wait to be dispatched to the leader, keyed by arrival order. */
     private final TreeMap<Long, RoutedCall> waiting = new TreeMap<>();
     /**
-     * The newly queued calls, whose size must still be charged to the memory limit if they have to wait for a leader.
-     * Calls that have left the queue in the meantime stay in this list and are skipped.
+     * The newly queued calls that are not yet charged to the memory limit for calls that wait for a leader. A call that
+     * leaves the queue meanwhile stays in this list and is skipped.
      */
     private final List<RoutedCall> notHeldYet = new ArrayList<>();
     /** The calls that this replica is executing as the leader. */
@@ -185,9 +185,8 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Removes and returns the next call to dispatch: the oldest one, except that receives and pulls go last.
-     * Acknowledgements must reach a new leader before those calls, or the leader would redeliver the acknowledged
-     * messages.
+     * Removes and returns the next call to dispatch. That is the oldest one, except that receives and pulls go last. A
+     * new leader must get the acknowledgements first, or it would redeliver the acknowledged messages.
      */
     private RoutedCall takeFirst() {
         RoutedCall routed = waiting.firstEntry().getValue();
@@ -428,10 +427,11 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Ends the selected long polls early, by cancelling the receive calls at the leader and queuing them again with no
-     * wait time. If the leader responds just as a call is cancelled, no messages are lost, because the leader
-     * recognizes the retry by its attempt ID. The cancellations are sent before the retries are dispatched, so that the
-     * leader sees them in that order.
+     * Ends the selected long polls early. Their receive calls are cancelled at the leader, and then retried with no
+     * wait time. The cancellations are sent first, so that the leader sees them before the retries.
+     *
+     * <p>The leader may respond just as a call is cancelled. No messages are lost then, because it recognizes the retry
+     * by its attempt ID and sends them again.
      */
     private Optional<Runnable> retryHurried() {
         List<Attempt> left = new ArrayList<>(hurried.size());
@@ -474,8 +474,10 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Stops routing a call and cancels it at the leader. Returns false, and does nothing, if the call has already
-     * ended, or if it has started to respond and {@code alsoWhileAnswering} is false.
+     * Stops routing a call and cancels it at the leader.
+     *
+     * @param alsoWhileAnswering whether to cancel the call even if its response has begun
+     * @return false if the call was not cancelled, or had already ended
      */
     private boolean abandon(RoutedCall routed, boolean alsoWhileAnswering) {
         Attempt attempt;

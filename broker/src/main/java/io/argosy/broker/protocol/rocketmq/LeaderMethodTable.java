@@ -11,9 +11,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The table of the gRPC methods that only the leader serves. A row holds the method's handler, the direction in which it
- * carries messages (for quotas), and the response that a client gets if there is no leader. The request determines the
- * broker group ({@link io.argosy.server.forwarding.RequestOwnerGroupResolver}). The methods that every replica serves are in
+ * The table of the gRPC methods that only the leader serves. A row has the method's handler, the kind of quota that
+ * applies (send or receive), and the response to give if there is no leader.
+ *
+ * <p>A request's contents determine which broker group must serve it
+ * ({@link io.argosy.server.forwarding.RequestOwnerGroupResolver}). The methods that every replica serves are in
  * {@link io.argosy.server.rocketmq.RouteAndHeartbeatHandler}.
  */
 public final class LeaderMethodTable {

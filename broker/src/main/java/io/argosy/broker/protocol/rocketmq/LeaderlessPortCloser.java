@@ -29,8 +29,8 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     static final Duration LEADERLESS_MAX = Duration.ofSeconds(5);
 
     /**
-     * The time after which a former leader that has lost contact with its majority closes its client port. Detecting
-     * the loss takes one election timeout, and the two delays together stay under two seconds.
+     * How long a former leader keeps its client port open after it has noticed the loss of its majority. Noticing takes
+     * one election timeout, so the port closes within two seconds of the loss.
      */
     static final Duration ISOLATED_LEADER_MAX = Duration.ofMillis(800);
 

@@ -228,8 +228,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         /**
-         * Returns whether a forwarded call should wait because this replica may be about to serve as the leader: the
-         * follower already considers it the leader, and it knows of no other leader.
+         * Returns whether a forwarded call should wait for this replica to become ready as leader. The sender evidently
+         * considers it the leader. The call therefore waits for a limited time, unless this replica already knows a
+         * leader.
          */
         private boolean mayServeSoon(QueuedCall first) {
             long leftNanos = first.atNanos + ARRIVING_NANOS_MAX - timers.nanoTime();

@@ -29,8 +29,8 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private static final Logger log = LoggerFactory.getLogger(RelayStream.class);
 
     /**
-     * The flow-control window: the number of gRPC messages, each a response or a batch of responses, that may arrive
-     * before the client has read earlier ones.
+     * The flow-control window for responses from the leader: how many gRPC messages may arrive before the client has
+     * read earlier ones. A batch of responses counts as one message.
      */
     private static final int RESPONSE_WINDOW = 8;
 
@@ -101,8 +101,8 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     /**
-     * Returns whether a request can be sent to the leader without buffering. Until then, client calls stay in the
-     * dispatcher's queue, where the leader has certainly not received them.
+     * Returns whether a request can be sent to the leader without buffering. While it cannot, client calls stay in the
+     * dispatcher's queue. They are then known not to have reached the leader, which makes a retry safe.
      */
     boolean ready() {
         ClientCall<RelayRequest, RelayResponse> started = call;

@@ -205,8 +205,8 @@ final class RoutedCall {
     }
 
     /**
-     * Returns whether the client stops retrying a send after TOO_MANY_REQUESTS. Only the Python client does; it retries
-     * immediately after any other code.
+     * Returns whether the client gives up a send after TOO_MANY_REQUESTS. Only the Python client does. It retries after
+     * every other error code.
      */
     private boolean givesUpWhenBusy() {
         return context.language().equals("PYTHON");

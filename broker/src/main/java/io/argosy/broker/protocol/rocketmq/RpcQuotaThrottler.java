@@ -27,8 +27,8 @@ public final class RpcQuotaThrottler {
     private static final Logger log = LoggerFactory.getLogger(RpcQuotaThrottler.class);
 
     /**
-     * The protobuf field number of the messages in a send request. The occurrences of this field are counted for the
-     * message quota. A dead-letter (BuryCopy) request uses the same number for another field that occurs once, so it
+     * The protobuf field number of the message list in a send request. The quota counts messages by counting this
+     * field. In a dead-letter request (BuryCopy), another field has this number and occurs once, so that request
      * correctly counts as one message.
      */
     private static final int MESSAGES = 1;

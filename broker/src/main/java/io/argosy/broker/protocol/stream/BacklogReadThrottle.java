@@ -6,9 +6,11 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Throttles backlog reads in favor of producers: the higher the CPU load, the longer a disk thread pauses after each
- * task. There is no pause while no messages are published, or while a reader gets fewer than four backlog messages per
- * newly published message, so every reader catches up. Thread-safe.
+ * Throttles reads of old messages in favor of producers. The higher the CPU load, the longer a disk thread pauses after
+ * each task. Thread-safe.
+ *
+ * <p>There is no pause while nothing is published. Readers must also be able to catch up, so there is no pause while
+ * any of them reads less than four times as fast as producers write.
  */
 final class BacklogReadThrottle {
 
@@ -19,8 +21,8 @@ final class BacklogReadThrottle {
     static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /**
-     * Reads are throttled only while each reader gets at least this many backlog messages per newly published message,
-     * so that every reader catches up.
+     * Reads are throttled only while every reader is at least this many times as fast as the producers, in messages.
+     * This ensures that readers catch up.
      */
     static final int GAIN_MIN = 4;
 
@@ -28,7 +30,7 @@ final class BacklogReadThrottle {
     static final double EASY_LOAD = 0.35;
 
     /**
-     * The ratio of pause time to work time for a thread that reads backlogs at full CPU load. See
+     * At full CPU load, a thread that reads old messages pauses for this many times as long as it has worked. See
      * {@code docs/reference/benchmarks.md}.
      */
     static final int REST_MAX = 30;

@@ -11,15 +11,15 @@ import java.util.function.Function;
 /**
  * Loads the log entries of one Fetch response from disk. Not thread-safe.
  *
- * <p>Each disk read overwrites the thread's read buffer. An entry with messages of a single queue is not copied out of
- * that buffer, so no further disk read is possible once the response contains such an entry. Entries with batches of
- * several queues are copied into the {@link MultiQueueEntryCache}, so a response can collect them from several reads.
+ * <p>Each disk read overwrites the thread's read buffer. An entry for a single queue is sent straight from that buffer.
+ * Once the response contains such an entry, no further disk read is possible. An entry for several queues is copied
+ * into the {@link MultiQueueEntryCache} instead, so a response can collect such entries from several reads.
  */
 final class FetchDiskReader {
 
     /**
-     * The maximum number of batches that one response takes from log entries that hold several queues. The limit bounds
-     * the disk reads of a response. It also ensures that those entries are still cached when the next queue is fetched.
+     * The maximum number of batches that one response takes from multi-queue log entries. This bounds its disk reads.
+     * It also keeps those entries within the cache, where the fetch of the next queue will find them.
      */
     static final int SHARED_RUNS_MAX = MultiQueueEntryCache.ENTRIES_MAX / 2;
 

@@ -68,8 +68,8 @@ final class FetchMemoryAccount {
     }
 
     /**
-     * Returns whether the client may get another response. It may not while its unread responses, on all of its streams
-     * and calls, use up its share of the response memory.
+     * Returns whether the client may get another response. Each client has a share of the response memory, which its
+     * unread responses on all streams and calls count against.
      */
     boolean hasRoomForResponse() {
         return !responses.isShareUsedUp();

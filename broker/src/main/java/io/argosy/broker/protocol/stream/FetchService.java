@@ -213,8 +213,8 @@ public final class FetchService implements AutoCloseable {
     }
 
     /**
-     * Returns how many response bytes a new stream may buffer. The n-th open stream gets 1/(8n) of the memory limit for
-     * responses, so that even many stalled streams together use only part of that memory.
+     * Returns how many response bytes a new stream may buffer. With n streams open, it gets 1/(8n) of the memory limit
+     * for responses. Even many stalled streams then use only part of that memory.
      */
     int readyBytes() {
         long part = layer.responseBudget().max() / FREE_PARTS / Math.max(1, streams.size());

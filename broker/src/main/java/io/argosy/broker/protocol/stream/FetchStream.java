@@ -388,7 +388,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     /**
      * Returns the full name of the consumer group that sent the fetch request, or an empty string for none. Older
-     * clients omit the group from the request, so it is looked up in their client session, which the leader knows.
+     * clients omit the name from the request. It is then taken from their client session, which the leader knows.
      */
     private String group(FetchRequest ask) {
         if (ask.getGroup().isEmpty()) {
@@ -515,8 +515,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         fetching.waiting().add(topicId, ask.getQueueId(), request);
         boolean came = cursor.isReady();
         synchronized (this) {
-            // Keep waiting only if no message has arrived and the request did not time out while it was being
-            // registered.
+            // Keep waiting, unless a message arrived or the request timed out while it was being registered.
             if (!came && parked.contains(request)) {
                 return true;
             }

@@ -84,7 +84,8 @@ final class OutboundFetchResponse {
 
         /**
          * @param topic the full topic name
-         * @param group the full name of the reading consumer group; if empty, messages for other groups are not skipped
+         * @param group the full name of the reading consumer group. Dead-letter retries that are addressed to another
+         *     consumer group are skipped, unless this is empty.
          */
         Builder(String topic, String group) {
             this.topic = topic;

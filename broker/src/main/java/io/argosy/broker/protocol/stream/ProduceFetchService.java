@@ -136,7 +136,8 @@ public final class ProduceFetchService implements LongLivedStreamService {
     /** Opens a forwarder's stream to its leader, on behalf of the client. */
     void connect(ProduceForwarder forwarder, StreamClientIdentity caller) {
         Metadata headers = caller.headers().toMetadata(caller.connection().encrypted());
-        // A signature is checked against the time at which the client opened its stream, which can be days ago.
+        // Pass on when the client opened its stream, which can be days ago. The leader checks the timestamp of the
+        // client's signature against that time.
         headers.put(ClientHeaders.BEGAN_MILLIS, caller.headers().beganMillis());
         headers.put(CLIENT_ADDRESS, caller.address());
         forwarder.open(relays.authenticated(forwarder.leader()), headers);

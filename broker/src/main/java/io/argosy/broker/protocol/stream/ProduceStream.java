@@ -74,8 +74,9 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private boolean paused;
     private long waitingBytes;
     /**
-     * The user and the rate quota that currently delay the first queued request; empty if the stream is not throttled.
-     * While it is throttled, all queued requests count against the limit on that user's throttled bytes.
+     * The user whose rate quota currently delays the first queued request, and that quota; empty if the stream is not
+     * throttled. A user may have only a limited number of bytes delayed, and all queued requests count toward that
+     * limit.
      */
     private Optional<Throttling> slowed = Optional.empty();
 
@@ -174,7 +175,8 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private Optional<Runnable> nextStep() {
         View view = layer.leadership().view();
         ProduceForwarder old = forwarder;
-        // While no new leader is known, the old one may still respond.
+        // Close the stream to the old leader only once a new one is known, because the old one may still respond until
+        // then.
         if (old != null
                 && (old.isClosed()
                         || view.self()
@@ -463,7 +465,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                             .build());
         }
 
-        /** Passes on the outcome from the leader, which has already counted it in its metrics. */
+        /**
+         * Relays the leader's outcome to the client. It is not counted in this replica's metrics, because the leader
+         * has counted it.
+         */
         @Override
         public void answered(ProduceOutcome outcome) {
             respondUnmetered(

@@ -7,10 +7,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Maps each producer ID to the user that owns it, as seen by this replica since startup, so that other users cannot
- * publish with that ID. Every consumer can learn a producer ID from message IDs. Another user could otherwise publish
- * with that ID and higher sequence numbers, and the real producer's batches would be dropped as duplicates.
- * Thread-safe; a stream normally looks up its producer ID only once.
+ * Remembers which user owns each producer ID, so that other users cannot publish with that ID. It knows only the
+ * producers that this replica has seen since startup.
+ *
+ * <p>Producer IDs are not secret, because every consumer can read them from message IDs. Without this check, another
+ * user could publish higher sequence numbers under an ID. The real producer's batches would then be dropped as
+ * duplicates. Thread-safe; a stream normally looks up its producer ID only once.
  */
 final class ProducerIdOwnership {
 

@@ -3,9 +3,10 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * The command that cancels a delayed message or rolls back an uncommitted transactional message. The state keeps a
- * record of such a message's outcome for a limited time. If the message already has such a record and the record has
- * expired, the command deletes the record instead.
+ * The command that cancels a delayed message or rolls back an uncommitted transactional message.
+ *
+ * <p>The command also serves for cleanup. The broker remembers a message's cancellation or commit for a limited time.
+ * If that time has passed for this message, the command deletes the record.
  *
  * @param ticket the ID of the delayed or transactional message
  * @param topicId the message's target topic

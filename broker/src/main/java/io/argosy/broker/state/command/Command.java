@@ -94,9 +94,12 @@ public interface Command {
         CONFIGURE_BACKUP(28),
         /** Records how far the backup has come, or that another broker group has taken it over. */
         BACKUP_PROGRESS(29),
-        /** Begins a new timeline of the backup. */
+        /** Begins a new timeline in the backup. A timeline is one history of the broker group, with its own ID. */
         BACKUP_TIMELINE(30),
-        /** Follows the last entry that was restored from a backup, and invalidates later receipt handles and tickets. */
+        /**
+         * Marks the end of the entries that were restored from a backup. It invalidates the receipt handles and the IDs
+         * of delayed or transactional messages that were issued after that point.
+         */
         RESTORED(31);
 
         private final byte code;

@@ -97,9 +97,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * A message that was delivered to a consumer group and that this command acknowledges, either to dead-letter it or
-     * as an input of an {@link AtomicSend}. The command applies only if the nonce, which identifies one delivery, still
-     * matches the message's current lease.
+     * A delivered message that this command acknowledges for a consumer group. The message is either being
+     * dead-lettered or is an input of an {@link AtomicSend}. The nonce identifies one delivery, and the command applies
+     * only if that is still the message's current delivery.
      *
      * @param topicId the topic that contains the delivered message
      */
@@ -128,8 +128,8 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
 
     /**
      * The cause for moving a message from a dead-letter queue back to its topic (a redrive), for one consumer group
-     * only. The target group is stored in the command and not in the message's properties, so that a client can neither
-     * forge the restriction nor copy it to another topic.
+     * only. This restriction is stored in the command, not in the message's properties. A client can therefore neither
+     * forge it nor copy it to another topic.
      *
      * @param targetGroup the only consumer group that receives the message
      * @param deadLetter the message in the dead-letter queue, whose lease must still be valid
@@ -247,8 +247,8 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * Returns the only consumer group that may receive the command's messages, if the command moves them out of a
-     * dead-letter queue for that group. Returns empty for any other command, of any kind.
+     * Returns the only consumer group that may receive the command's messages. Only a command that moves messages back
+     * from a dead-letter queue can have this restriction. Returns empty for all other commands.
      */
     public static Optional<String> targetGroupOf(ByteBuffer payload) {
         if (Command.kindOf(payload) != Kind.RELEASE

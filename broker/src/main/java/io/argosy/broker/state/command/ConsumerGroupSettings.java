@@ -66,9 +66,9 @@ public record ConsumerGroupSettings(
     public static final Duration DELAY_MAX = Duration.ofHours(12);
 
     /**
-     * The longest configurable time for which a consumer group retains messages for a subscription filter that no
-     * consumer currently uses. It equals the default time for which a full topic retains messages for an inactive
-     * consumer group.
+     * After the last consumer with a certain filter has left, matching messages are kept for a configurable time in
+     * case it returns. This is the upper limit of that time. It equals the default period after which an inactive
+     * consumer group expires.
      */
     public static final Duration KEEP_FILTERS_MAX = Duration.ofDays(7);
 
@@ -81,20 +81,20 @@ public record ConsumerGroupSettings(
     private static final byte IF_ALL_FAIL = 8;
     private static final byte ACK_TIMEOUT = 10;
 
-    /** Returns the maximum number of delivery attempts: the group's own setting, or the default. */
+    /** Returns the maximum number of delivery attempts: the configured value, or the default. */
     public int effectiveAttempts() {
         return attempts.orElse(ClientSettingsPolicy.DEFAULT.deliveryAttempts());
     }
 
-    /** Returns the redelivery delays: the group's own setting, or the default. */
+    /** Returns the redelivery delays: the configured values, or the default. */
     public List<Duration> effectiveDelays() {
         return delays.orElse(ClientSettingsPolicy.DEFAULT.redeliveryDelays());
     }
 
     /**
-     * Returns whether deliveries to the consumer group back off while its consumers fail on every message. Unless
-     * configured, they do so only for groups without their own limit on delivery attempts. A group with such a limit
-     * expects dead-lettering after exactly that many attempts.
+     * Returns whether delivery to the consumer group slows down while its consumers fail on every message. The default
+     * is true, unless a limit on delivery attempts is configured. Whoever sets such a limit expects dead-lettering
+     * after exactly that many attempts.
      */
     public boolean waitsIfAllFail() {
         return ifAllFail.map(AllFailPolicy.WAIT::equals).orElse(attempts.isEmpty());
@@ -141,7 +141,7 @@ public record ConsumerGroupSettings(
     /**
      * A pause of all deliveries to a consumer group.
      *
-     * @param untilMillis the end of the pause in epoch milliseconds; 0 resumes the group
+     * @param untilMillis the end of the pause in epoch milliseconds; 0 ends a pause
      */
     public record Pause(long untilMillis, String reason) {}
 
@@ -173,10 +173,7 @@ public record ConsumerGroupSettings(
         return new ConsumerGroupSettings(attempts, delays, start, pause, time, ifAllFail, ackTimeout, changedMillis);
     }
 
-    /**
-     * Returns a copy of these settings with another policy for the case that the group's consumers fail on every
-     * message.
-     */
+    /** Returns a copy of these settings with another policy for when the consumers fail on every message. */
     public ConsumerGroupSettings ifAllFail(Optional<AllFailPolicy> what) {
         return new ConsumerGroupSettings(attempts, delays, start, pause, keepFilters, what, ackTimeout, changedMillis);
     }
@@ -187,7 +184,9 @@ public record ConsumerGroupSettings(
                 attempts, delays, start, pause, keepFilters, ifAllFail, timeout, changedMillis);
     }
 
-    /** Returns whether the group starts at the latest offset, skipping messages stored before it subscribed. */
+    /**
+     * Returns whether the consumer group starts at the latest offset, skipping messages stored before it subscribed.
+     */
     public boolean startsAtTheEnd() {
         return start.equals(Optional.of(StartPosition.LATEST));
     }
@@ -209,7 +208,7 @@ public record ConsumerGroupSettings(
         return (changedMillis != 0 || other.equals(NONE)) && Arrays.compare(encode(), other.encode()) > 0;
     }
 
-    /** Returns whether these settings make a group behave differently from a group without settings. */
+    /** Returns whether these settings make a consumer group behave differently from one without settings. */
     public boolean hasEffect(long nowMillis) {
         return attempts.isPresent()
                 || delays.isPresent()

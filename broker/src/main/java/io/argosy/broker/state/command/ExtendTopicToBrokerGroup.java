@@ -6,10 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The command that adds a topic that other broker groups already host to this broker group. It has no effect if a topic
- * of that name exists here. Consumer groups that already read the topic start at the first message of the new queues,
- * even if they are configured to start at the latest offset. One log entry creates both the topic and the groups'
- * offsets, so they cannot miss a message. The package documentation specifies the layout.
+ * The command that adds queues in this broker group to a topic that is already hosted elsewhere in the cluster. It has
+ * no effect if a topic of that name exists here. The package documentation specifies the layout.
+ *
+ * <p>The topic's existing consumer groups must not miss a message in the new queues. The same log entry therefore sets
+ * their offsets to the first message, even if they are configured to start at the latest offset.
  *
  * @param settings the topic's settings, which must include the queue count, retention, full-log policy and permission
  */

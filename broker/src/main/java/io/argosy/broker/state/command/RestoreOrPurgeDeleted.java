@@ -9,12 +9,12 @@ import java.nio.ByteBuffer;
  *
  * @param kind {@link Kind#DELETED_TOPIC} or {@link Kind#DELETED_GROUP}
  * @param id the id of the topic or consumer group
- * @param untilMillis a restore deadline. For {@link Action#REPLACE}, it is given to the topic or consumer group that is
- *     replaced. For {@link Action#GONE}, it identifies the deletion to purge, so that a late command cannot purge a
+ * @param untilMillis a restore deadline. With {@link Action#REPLACE}, the current holder of the name is soft-deleted
+ *     until then. With {@link Action#GONE}, it identifies the deletion to purge, so that a late command cannot purge a
  *     newer deletion
- * @param stamp for a topic and {@link Action#REPLACE}: the modification time of its settings, see
- *     {@link SettingsTimestamp#ofReplacement}. For a consumer group: the lowest nonce that a valid receipt handle may
- *     have, because older handles may belong to another group that used the same name in the meantime
+ * @param stamp for a topic with {@link Action#REPLACE}, the modification time of its settings; see
+ *     {@link SettingsTimestamp#ofReplacement}. For a consumer group, the lowest nonce (delivery number) of a valid
+ *     receipt handle. Older handles may belong to another consumer group that had the name in the meantime
  * @param name the name under which the topic or consumer group is restored
  */
 public record RestoreOrPurgeDeleted(

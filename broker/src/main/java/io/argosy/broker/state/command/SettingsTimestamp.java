@@ -7,10 +7,10 @@ package io.argosy.broker.state.command;
  */
 public final class SettingsTimestamp {
     /**
-     * The modification time given to the settings of an explicitly created topic. When broker groups synchronize
-     * settings, the later time wins. This low value beats the defaults of an auto-created topic (time 0), but never an
-     * operator's change. That matters if a topic is created a second time while the broker group that hosts it is
-     * unresponsive.
+     * The modification time that the settings of an explicitly created topic start with. When broker groups synchronize
+     * a topic's settings, the later time wins. This value beats the defaults of an auto-created topic (time 0), but
+     * loses to any operator's change. So creating a topic a second time, while its broker group is unresponsive, does
+     * not undo such changes.
      */
     public static final long CREATION = 1;
 
@@ -32,8 +32,8 @@ public final class SettingsTimestamp {
      * the same name. The result is later than the modification times of both. Otherwise, a broker group that still has
      * the replaced settings could overwrite the restored ones.
      *
-     * @param requested the modification time in the command. For a topic, all broker groups get the same time, so that
-     *     the longest retention wins the tie if their retentions differ
+     * @param requested the modification time in the command. For a topic, it is the same in all broker groups. If their
+     *     retentions differ, the times therefore tie, and the longest retention wins
      */
     public static long ofReplacement(long own, long replaced, long requested) {
         return Math.max(Math.max(own, replaced) + 1, requested);

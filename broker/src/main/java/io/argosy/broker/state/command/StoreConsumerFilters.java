@@ -7,7 +7,8 @@ import java.util.List;
 
 /**
  * The command that stores a consumer group's filters for a topic, so that matching messages are not skipped while their
- * consumers are offline. It has no effect if the group does not exist. The package documentation specifies the layout.
+ * consumers are offline. It has no effect if the consumer group does not exist. The package documentation specifies the
+ * layout.
  *
  * @param filters the filters to add, update or remove; other stored filters are unchanged
  */

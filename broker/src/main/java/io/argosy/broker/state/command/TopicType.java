@@ -5,8 +5,8 @@ public enum TopicType {
     /** A topic for unordered messages, which have no message group (ordering key). */
     NORMAL(0),
     /**
-     * A topic for ordered messages. Each message has a message group (ordering key), and each group is delivered in
-     * order.
+     * A topic for ordered messages. Each message has an ordering key (message group), and messages with the same key
+     * are delivered in order.
      */
     FIFO(1);
 

@@ -48,8 +48,8 @@ public enum Feature {
     FAILURES(8, "why consumers refuse messages"),
 
     /**
-     * Topic and consumer group settings have modification times and are synchronized between broker groups. When a
-     * topic is added to another broker group, its consumer groups are added with it.
+     * The settings of topics and consumer groups have modification times, and are synchronized across the cluster. When
+     * a topic is extended to further brokers, its consumer groups are created there too.
      */
     SPREAD(9, "settings over broker groups"),
 
@@ -60,8 +60,8 @@ public enum Feature {
     WAITING_IN_LOG(9, "messages that wait in the log"),
 
     /**
-     * Deliveries to a consumer group back off while its consumers fail on every message, unless the group's settings
-     * disable the backoff.
+     * Delivery to a consumer group slows down while its consumers fail on every message, unless its settings disable
+     * that.
      */
     GROUPS_WAIT(9, "groups that wait if everything fails"),
 
@@ -69,8 +69,8 @@ public enum Feature {
     LEAVING(9, "broker groups that leave"),
 
     /**
-     * A consumer group is recorded in the log before queues are assigned to its members. A leader thus knows that an
-     * unrecorded group has no assignments from a previous leader, and can assign its queues without waiting.
+     * A consumer group is recorded in the log before queues are assigned to its members. If a new leader finds no such
+     * record, no earlier leader can have assigned queues, so it assigns them without waiting.
      */
     KNOWN_SHARERS(9, "new groups share at once"),
 
@@ -84,9 +84,9 @@ public enum Feature {
     BATCH_VERSION_2(9, "batches that wait or keep an order"),
 
     /**
-     * Deduplication of producer batches compares message ids as well as sequence numbers, and never treats a batch with
-     * newer ids as a duplicate. A topic that is restored after a deletion can therefore keep its producers'
-     * deduplication state.
+     * Deduplication of producer batches compares message IDs as well as sequence numbers. A batch with newer IDs is
+     * never a duplicate, even if its producer has restarted its sequence numbers. A deleted topic can therefore keep
+     * its deduplication state when it is restored.
      */
     REPETITIONS_BY_ID(10, "repetitions known by their ids"),
 
@@ -97,8 +97,8 @@ public enum Feature {
     ACK_TIMEOUT(11, "acknowledgement timeouts and lease renewal"),
 
     /**
-     * A message can be moved from a consumer group's dead-letter queue back to its topic for that group only. All other
-     * groups skip the message.
+     * A dead-letter message can be moved back to its topic for only the consumer group that failed on it. All other
+     * consumer groups skip it.
      */
     REDRIVE_TO_GROUP(12, "redrive to one consumer group"),
 
@@ -112,8 +112,8 @@ public enum Feature {
     SIGNED_REPLY_ADDRESSES(13, "signed reply addresses"),
 
     /**
-     * The offset message IDs that remoting clients get, which encode where a message is stored, also identify the topic
-     * and mark delayed and transactional messages.
+     * The broker-generated message IDs for remoting clients, which encode where a message is stored, now include the
+     * topic. They also mark delayed and transactional messages.
      */
     OFFSET_IDS_WITH_TOPIC(13, "offset message IDs that name their topic"),
 

@@ -50,7 +50,7 @@ public final class MessageFilter {
 
     /**
      * Parses a tag expression such as {@code created || paid}. An empty expression or {@code *} alone matches all
-     * messages. Next to other tags, or before {@code ||}, {@code *} is a literal tag.
+     * messages. In an expression that contains {@code ||}, {@code *} is an ordinary tag and not a wildcard.
      *
      * @throws IllegalFilterException if the expression is invalid
      */

@@ -46,8 +46,8 @@ import java.util.stream.Stream;
  * The consumer groups and their progress (acknowledgements, leases and committed offsets), as applied on this replica.
  * The state is held in memory and persisted with each batch of applied log entries.
  *
- * <p>Only the applier thread writes, under this object's lock. Readers, such as a new leader or admin requests, copy
- * data under that lock on their own threads. On the applier thread, they would have to wait for its disk writes.
+ * <p>Only the applier thread writes, under this object's lock. Readers, such as admin requests, take the same lock and
+ * copy what they need. Handing reads to the applier thread instead would make them wait for its disk writes.
  */
 public final class ConsumerGroupTable implements ConsumerGroupViews, CommandApplier {
 
@@ -72,13 +72,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final BooleanSupplier ackTimeoutsOn;
     private int lastGroupId;
     /**
-     * The id of the first consumer group created after the acknowledgement timeout feature was enabled; 0 if there is
-     * none. Groups with lower ids predate the feature.
+     * The ID of the first consumer group that was created after acknowledgement timeouts were enabled; 0 if there is
+     * none. Lower IDs predate the feature.
      */
     private int firstAtLevel11;
     /**
-     * The lowest nonce (the number that identifies a delivery) that a receipt handle must have to be valid for a newly
-     * created consumer group. This invalidates the handles of a deleted group with the same name.
+     * A newly created consumer group accepts only receipt handles with at least this nonce (delivery number). This
+     * invalidates the handles of a deleted predecessor with the same name.
      */
     private long handlesFrom;
 
@@ -86,8 +86,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     // so the result of applying a log entry must not depend on it.
     private long settingsChanges;
     /**
-     * The most recently deleted consumer groups by name, each with the modification time of its settings. They keep
-     * settings that are copied from another broker group from recreating a deleted group.
+     * The most recently deleted consumer groups by name, each with the modification time of its settings. Settings are
+     * copied between brokers, and without this record a copy could recreate a deleted consumer group.
      */
     private final Map<String, Long> deletions = new LinkedHashMap<>();
 
@@ -97,8 +97,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final Set<Group> refiltered = new LinkedHashSet<>();
     private final Set<Integer> deletedTopics = new LinkedHashSet<>();
     /**
-     * The consumer group rows to delete with the next store write, because the group was deleted permanently or its row
-     * has moved to another key.
+     * The stored rows of consumer groups to delete with the next write. Each was either deleted permanently or has
+     * moved to another key.
      */
     private final List<StoredGroup> vacated = new ArrayList<>();
 
@@ -230,8 +230,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns whether a consumer group's settings in another broker group should replace the local ones. Returns false
-     * if copying them would recreate a consumer group that was just deleted here but not yet there.
+     * Returns whether a consumer group's settings from other brokers should replace the local ones. Returns false if
+     * the consumer group was just deleted here, because copying its old settings would recreate it.
      */
     public synchronized boolean shouldCopy(String name, ConsumerGroupSettings theirs, long nowMillis) {
         return groups.containsKey(name)
@@ -240,8 +240,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns whether the consumer group exists only because its settings were copied from another broker group. An
-     * operator's request to create it in this broker group may still be on its way.
+     * Returns whether the consumer group exists here only because its settings were copied from other brokers. An
+     * operator's request to create it here may still be on its way.
      */
     public synchronized boolean isOnlyCopied(String name) {
         Group group = groups.get(name);
@@ -303,7 +303,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
-    /** Returns the group's stored filters for the topic, which may apply even if no connected consumer uses them. */
+    /**
+     * Returns the consumer group's stored filters for the topic, which may apply even if no connected consumer uses
+     * them.
+     */
     @Override
     public synchronized List<RetainedFilter> keptFilters(String name, int topicId) {
         return named(name)
@@ -322,9 +325,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns the consumer group's acknowledgement timeout, or a default if none is configured. In two cases the
-     * default is the maximum timeout: for groups created before such timeouts existed, so that an upgrade causes no
-     * redeliveries, and for FIFO topics, where a timeout can break the order.
+     * Returns the consumer group's acknowledgement timeout, or a default if none is configured. In two cases, the
+     * default is the maximum timeout. One is FIFO topics, where a timeout can break the order. The other is consumer
+     * groups that predate this feature, so that an upgrade causes no redeliveries.
      */
     public synchronized Duration ackTimeout(String name, boolean fifo) {
         Group group = groups.get(name);
@@ -406,8 +409,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Replaces a consumer group's stored row with one under another key, when the group is soft-deleted or restored.
-     * The progress rows are keyed by group id and stay in place.
+     * Moves a consumer group's stored row to another key, when it is soft-deleted or restored. Its progress rows are
+     * keyed by its ID and stay in place.
      */
     private void move(Group group, StoredGroup to) {
         vacated.add(group.stored);
@@ -520,8 +523,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     @Override
     public synchronized void index(StateStore.Batch batch) {
-        // Delete old consumer group rows before writing new ones, because a new group may already reuse the name of a
-        // deleted one.
+        // Delete old rows before writing new ones, because a new consumer group may already reuse the name of a deleted
+        // one.
         vacated.forEach(group -> ConsumerProgressStore.deleteRow(batch, group));
         purged.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
         if (!vacated.isEmpty() || countersUnwritten) {
@@ -558,9 +561,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Shortens the leases of push consumers in a topic that was restored after a deletion, so that their messages are
-     * redelivered soon without using up a delivery attempt. The consumers' acknowledgements were rejected while the
-     * topic was deleted, so the messages would otherwise stay invisible for hours. Applier thread only.
+     * Makes the messages that push consumers hold in a restored topic due for redelivery soon, without using up a
+     * delivery attempt. While the topic was deleted, their acknowledgements were rejected. The messages would therefore
+     * otherwise stay invisible for hours. Applier thread only.
      */
     public synchronized void topicRestored(int topicId, long entryTimeMillis) {
         long untilMillis = entryTimeMillis + AFTER_RETURN_MILLIS;
@@ -580,9 +583,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Invalidates the receipt handles of all consumer groups whose nonce is below the given one, after a restore from a
-     * backup. The messages that were in flight are redelivered at once, without using up a delivery attempt. Applier
-     * thread only.
+     * Invalidates every receipt handle whose nonce (delivery number) is below the given one, in all consumer groups.
+     * Used after a restore from a backup. The messages that were in flight are redelivered at once, without using up a
+     * delivery attempt. Applier thread only.
      */
     public synchronized void invalidateHandles(long belowNonce, long entryTimeMillis) {
         handlesFrom = Math.max(handlesFrom, belowNonce);
@@ -613,14 +616,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns the lowest nonce (the number that identifies a delivery) that a valid receipt handle of this consumer
-     * group can have. Handles with lower nonces belong to an earlier group of the same name.
+     * Returns the lowest nonce (delivery number) of a valid receipt handle for this consumer group. Lower nonces belong
+     * to a deleted predecessor with the same name.
      */
     public synchronized long handlesFrom(String group) {
         return named(group).map(known -> known.stored.handlesFrom()).orElse(handlesFrom);
     }
 
-    /** Returns a counter that increases with each change of the group's progress; 0 if the group does not exist. */
+    /** Returns a counter that increases with each change of the consumer group's progress; 0 if it does not exist. */
     public synchronized long changes(String group) {
         return named(group).map(known -> known.changes).orElse(0L);
     }
@@ -655,7 +658,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return groups.containsKey(group);
     }
 
-    /** Returns copies of a group's progress in a topic, by queue id. Queues without progress are omitted. */
+    /** Returns copies of a consumer group's progress in a topic, by queue id. Queues without progress are omitted. */
     public synchronized Map<Integer, QueueProgress> copyOf(String group, int topicId) {
         Map<Integer, QueueProgress> copies = new TreeMap<>();
         queuesOf(group, topicId).forEach((queueId, queue) -> copies.put(queueId, new QueueProgress(queue.progress)));
@@ -753,7 +756,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** A negatively acknowledged message that awaits redelivery, with the failure reason that its consumer gave. */
     public record NackedMessage(int topicId, String failure) {}
 
-    /** Returns up to {@code max} negatively acknowledged messages of the group in the matching topics. */
+    /**
+     * Returns up to {@code max} messages that the consumer group has negatively acknowledged in the matching topics.
+     */
     public synchronized List<NackedMessage> nacked(String name, IntPredicate ofTopic, int max) {
         List<NackedMessage> rejected = new ArrayList<>();
         topicsOf(name).entrySet().stream()
@@ -805,7 +810,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         StoredGroup stored;
         /** The number of changes to this consumer group's progress since this process started. */
         long changes;
-        /** Whether the group was created only by copying settings from another broker group. Not persisted. */
+        /** Whether this consumer group was created only by copying its settings from other brokers. Not persisted. */
         boolean onlyCopied;
 
         final Map<Integer, Map<Integer, AppliedQueue>> topics = new TreeMap<>();
@@ -838,8 +843,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private static final class AppliedQueue {
 
         /**
-         * The maximum number of obsolete acknowledgement bitmap rows that are deleted one by one. Above it, a RocksDB
-         * range deletion is used, which slows reads until the next compaction.
+         * The maximum number of obsolete rows of the acknowledgement bitmap that are deleted one by one. Above it, a
+         * RocksDB range deletion is used, which slows reads until the next compaction.
          */
         private static final int DELETED_ONE_BY_ONE_MAX = 64;
 

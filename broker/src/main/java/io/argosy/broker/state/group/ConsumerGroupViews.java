@@ -65,12 +65,14 @@ public interface ConsumerGroupViews {
             long deletedUnread,
             long end) {}
 
-    /** Returns the filters that current or recent consumers of the group use for the topic, sorted by expression. */
+    /**
+     * Returns the filters that current or recent members of the consumer group use for the topic, sorted by expression.
+     */
     List<RetainedFilter> keptFilters(String name, int topicId);
 
     /**
-     * Returns unacknowledged messages that were delivered to the group more than once, at most {@code maxOfQueue} per
-     * queue.
+     * Returns unacknowledged messages that were delivered to the consumer group more than once, at most
+     * {@code maxOfQueue} per queue.
      */
     List<FailingMessageView> failing(String name, int maxOfQueue);
 

@@ -67,9 +67,9 @@ final class ConsumerProgressStore {
     /**
      * The stored row of a consumer group.
      *
-     * @param handlesFrom the lowest nonce (delivery number) of a valid receipt handle; handles with lower nonces belong
-     *     to an earlier group of the same name. 0 if there was no such group
-     * @param deletedUntilMillis the restore deadline if the group is soft-deleted; otherwise 0
+     * @param handlesFrom the lowest nonce (delivery number) of a valid receipt handle. Lower nonces belong to a deleted
+     *     consumer group of the same name. 0 if there was none
+     * @param deletedUntilMillis the restore deadline if the consumer group is soft-deleted; otherwise 0
      */
     record StoredGroup(
             String name,
@@ -79,7 +79,7 @@ final class ConsumerProgressStore {
             ConsumerGroupSettings settings,
             long deletedUntilMillis) {
 
-        /** Creates the row of a group that is not deleted. */
+        /** Creates the row of a consumer group that is not deleted. */
         StoredGroup(String name, int groupId, long createdMillis, long handlesFrom, ConsumerGroupSettings settings) {
             this(name, groupId, createdMillis, handlesFrom, settings, 0);
         }
@@ -216,8 +216,8 @@ final class ConsumerProgressStore {
     }
 
     /**
-     * Loads a group's progress, calling {@code visitor} once per queue in key order and {@code filters} once per topic
-     * that has filters.
+     * Loads a consumer group's progress. Calls {@code visitor} once per queue, in key order, and {@code filters} once
+     * per topic that has filters.
      */
     static void loadProgress(
             StateStore store,

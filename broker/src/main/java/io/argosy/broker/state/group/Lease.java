@@ -95,9 +95,10 @@ public record Lease(
     }
 
     /**
-     * Returns a copy of this lease that is marked stale, because the consumer group's offset was reset while a consumer
-     * was processing the message. The consumer's receipt handle is no longer valid. To keep FIFO order, the stale lease
-     * still blocks later messages of the same message group until the consumer responds, disconnects or times out.
+     * Returns a copy of this lease that is marked stale. A lease becomes stale if the consumer group's offset is reset
+     * while a consumer is processing the message. The consumer's receipt handle is then invalid. In a FIFO topic, the
+     * lease still blocks later messages with the same ordering key, until the consumer responds, disconnects or times
+     * out.
      *
      * @param redeliver whether the message is redelivered when the stale lease ends; otherwise it is skipped
      */
@@ -109,7 +110,9 @@ public record Lease(
         return nonce < 0;
     }
 
-    /** Returns whether an offset reset moved the group past this message while a consumer was processing it. */
+    /**
+     * Returns whether an offset reset moved the consumer group past this message while a consumer was processing it.
+     */
     public boolean isSkipped() {
         return isStale() && attempt == 0;
     }

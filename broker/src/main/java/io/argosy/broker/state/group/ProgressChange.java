@@ -27,7 +27,7 @@ public sealed interface ProgressChange {
         return Optional.empty();
     }
 
-    /** Sets the group's starting offset in the queue. Ignored if the starting offset is already set. */
+    /** Sets the consumer group's starting offset in the queue. Ignored if it is already set. */
     record Opened(long base) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
@@ -54,7 +54,7 @@ public sealed interface ProgressChange {
         }
     }
 
-    /** Advances the group to the offset, because earlier messages were deleted from the log. */
+    /** Advances the consumer group to the offset, because earlier messages were deleted from the log. */
     record Advanced(long offset) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {

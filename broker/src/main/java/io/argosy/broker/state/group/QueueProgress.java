@@ -52,7 +52,7 @@ public final class QueueProgress {
         return handlesFrom;
     }
 
-    /** Returns whether the group's starting offset in this queue has been set. */
+    /** Returns whether the consumer group's starting offset in this queue has been set. */
     public boolean opened() {
         return opened;
     }
@@ -101,8 +101,8 @@ public final class QueueProgress {
     }
 
     /**
-     * Returns the offset at which a pull consumer resumes, considering both acknowledgements and committed offsets;
-     * empty if the group has never read this queue.
+     * Returns the offset at which a pull consumer resumes: the committed offset or the first unread message, whichever
+     * is later. Returns empty if the consumer group has never read this queue.
      */
     public OptionalLong resumeOffset() {
         return opened || pullOffset != UNOPENED
@@ -111,10 +111,12 @@ public final class QueueProgress {
     }
 
     /**
-     * Returns whether the consumer group's position in this queue comes from committed offsets rather than per-message
-     * acknowledgements. That is the case if the group has no starting offset for acknowledgements. An offset reset or
-     * former push consumers may have set one, so it is also the case if nothing is leased and the committed offset is
-     * ahead of the acknowledgements.
+     * Returns whether the consumer group's position in this queue is its committed offset. Otherwise, the position
+     * follows its per-message acknowledgements.
+     *
+     * <p>The committed offset applies if acknowledgement tracking has never started here. It also applies if it is
+     * ahead of the acknowledgements and no message is in flight. The tracking is then only left over from an offset
+     * reset or from former push consumers.
      */
     public boolean followsCommits() {
         return !opened || (leases.isEmpty() && pullOffset > base());

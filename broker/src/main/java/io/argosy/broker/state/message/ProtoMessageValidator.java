@@ -277,8 +277,9 @@ public final class ProtoMessageValidator {
     }
 
     /**
-     * Validates a nested Digest, Timestamp or Duration message. Each of these types has two fields. The parameter
-     * {@code varints} tells how many of them, counted from the first, are numbers; a remaining field is a string.
+     * Validates a nested Digest, Timestamp or Duration message. Each of these types has two fields.
+     *
+     * @param varints how many of the fields, counted from the first, are numbers; a remaining field is a string
      */
     private void subMessage(int outerTag, int varints) {
         onceInSystem(outerTag);

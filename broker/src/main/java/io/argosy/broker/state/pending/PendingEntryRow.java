@@ -212,9 +212,11 @@ final class PendingEntryRow {
     }
 
     /**
-     * Returns the ID and time (delivery time, or arrival time if transactional) of each waiting message, in time order.
-     * If no message is waiting, returns one element for cleaning up the row: the row's expiry time, with the ID of a
-     * committed or canceled message.
+     * Returns the ID and time of each waiting message, in time order. The time is the delivery time of a delayed
+     * message, or the arrival time of a transactional one.
+     *
+     * <p>If no message is waiting, the row itself still has to be cleaned up. The result is then one element: the row's
+     * expiry time, with the ID of a committed or canceled message.
      */
     Iterator<DueTicket> dues() {
         if (pendingCount() == 0) {

@@ -23,9 +23,8 @@ final class PendingEntryTable {
     private static final int ROW_OVERHEAD_BYTES = 200;
 
     /**
-     * A row that only remembers commits and cancellations is deleted by the leader once it expires. If the row expires
-     * within this time, the leader is notified directly. Rows that expire later are found by the leader's periodic
-     * scans.
+     * The leader deletes the records of committed or canceled messages when they expire. If a record expires within
+     * this time, the leader is notified when it is written. The leader's periodic scans find the others.
      */
     private static final long SOON_MILLIS = 60_000;
 
@@ -129,8 +128,10 @@ final class PendingEntryTable {
 
     /**
      * Returns the first log index in [fromIndex, toIndex) whose entry holds a delayed or transactional message that is
-     * still waiting. Changes that are not written yet are included. Such entries have separate marker keys, which are
-     * scanned instead of the rows, because millions of rows may describe only finished messages.
+     * still waiting. Changes that are not written yet are included.
+     *
+     * <p>Each such entry has a marker key, and only those keys are scanned. Scanning the rows would be slow, because
+     * millions of them may describe only finished messages.
      */
     OptionalLong firstPending(long fromIndex, long toIndex) {
         long[] first = {toIndex};

@@ -59,9 +59,8 @@ final class PendingMessageKeys {
     }
 
     /**
-     * Returns the key under which all delayed or transactional messages of a log entry are indexed by time. An extra
-     * byte distinguishes it from the key of the entry's first message, which may be indexed separately with the same
-     * time.
+     * Returns the time index key for a log entry's delayed or transactional messages as a whole. The entry's first
+     * message may also have a key of its own, with the same time. An extra byte keeps the two keys distinct.
      */
     static byte[] entryInIndex(byte index, long timeMillis, long logIndex) {
         return Arrays.copyOf(inIndex(index, timeMillis, PendingMessage.ticket(logIndex, 0)), IN_INDEX_BYTES + 1);

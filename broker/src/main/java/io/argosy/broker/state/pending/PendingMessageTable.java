@@ -123,8 +123,8 @@ public final class PendingMessageTable implements CommandApplier {
      * {@linkplain PendingMessage#isInLog only in the Raft log}, the result contains just its metadata.
      */
     public Optional<PendingMessage> find(long ticket) {
-        // Look in the row that all messages of the log entry share before the message's own row. A message can
-        // concurrently move from the shared row to its own, but never back, so this order cannot miss it.
+        // A message is tracked either in its log entry's shared row or in a row of its own. It can concurrently move
+        // from the shared row to its own, but never back. Checking the shared row first therefore cannot miss it.
         return inRow(entries.find(PendingMessage.logIndexOf(ticket)), ticket).or(() -> ownRow(ticket));
     }
 
@@ -148,10 +148,12 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Visits the IDs of the delayed messages that are due in a time range, and of the commit and cancellation records
-     * that expire in it, in time order until the visitor returns false. A log entry is indexed under its earliest
-     * waiting message. If that message is due before the range, the entry's other messages are skipped too;
-     * {@link #onScheduled} reports them once that message is enqueued or canceled.
+     * Visits, in time order, the IDs of the delayed messages that are due in a time range. Also visits the commit and
+     * cancellation records that expire in it. Stops when the visitor returns false.
+     *
+     * <p>A log entry is indexed only under its earliest waiting message. If that message is due before the range, the
+     * scan misses the entry's other messages too. {@link #onScheduled} reports them once that message is enqueued or
+     * canceled.
      *
      * @param fromMillis the start of the range, inclusive
      * @param toMillis the end of the range, exclusive
@@ -161,8 +163,8 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Visits the IDs of due delayed messages and of expiring commit and cancellation records in time order, starting at
-     * the given time and ID, until the visitor returns false.
+     * Visits, in time order, the IDs of due delayed messages and of expiring commit and cancellation records. Starts at
+     * the given time and ID, and stops when the visitor returns false.
      */
     public void scan(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.TIME, from, toMillis, visitor);
@@ -342,8 +344,8 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     /**
-     * Changes the status of one message in the row that all messages of its log entry share, and subtracts the message
-     * from the totals of waiting messages.
+     * Changes one message's status in the row that it shares with the other messages of its log entry. Also subtracts
+     * it from the totals of waiting messages.
      */
     private void settle(PendingMessage message, Consumer<PendingEntryRow> how) {
         PendingEntryRow row = entries.change(message.logIndex());

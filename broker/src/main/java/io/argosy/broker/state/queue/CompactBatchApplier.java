@@ -58,8 +58,8 @@ public final class CompactBatchApplier implements CommandApplier {
     private static final int ENTRY_ROWS_MAX = 1 << 17;
 
     /**
-     * The value that the deduplication state stores in place of an offset for a batch that was rejected, because its
-     * FIFO message groups (ordering keys) hash to another queue.
+     * The marker for a rejected batch, which the deduplication state stores in place of an offset. A batch is rejected
+     * if its ordering keys hash to another queue.
      */
     private static final long MISPLACED = -1;
 

@@ -50,8 +50,8 @@ final class ProducerSequenceStore {
     private final int entryRowsMax;
 
     /**
-     * For each multi-queue log entry, by log index, how many of its batches are still their producer's latest for their
-     * queue. These batches share one stored row, which is deleted when the count reaches 0.
+     * The reference count of each multi-queue log entry's stored row, by log index. A batch in the entry counts while
+     * it is its producer's latest for its queue. The row is deleted when the count reaches 0.
      */
     private final Map<Long, int[]> references = new HashMap<>();
 
@@ -208,8 +208,8 @@ final class ProducerSequenceStore {
             references.computeIfAbsent(entry, first -> new int[1])[0]++;
         }
         int old = sequences.find(producer, topicId, queueId);
-        // Release the stored row of the producer's previous batch. That is unnecessary if both batches have their own
-        // row, because the new row then overwrites the old one under the same key.
+        // Release the stored row of the producer's previous batch. Skip this if neither batch shares its row with other
+        // batches, because the new row then overwrites the old one.
         if (old >= 0 && !(isSingle && sequences.entryRow(old) == ProducerSequenceTable.NO_ENTRY_ROW)) {
             release(old);
         }
@@ -218,8 +218,8 @@ final class ProducerSequenceStore {
 
     /**
      * Forgets the oldest producer batches until none is expired and the size limits are met. The batches of one
-     * multi-queue log entry are forgotten together, because they share a stored row and a restart would load all of
-     * them again.
+     * multi-queue log entry share a stored row. They are forgotten together, because a restart would otherwise bring
+     * the forgotten ones back.
      */
     void evictOld(long nowMillis) {
         while (references.size() > entryRowsMax || sequences.nextToEvict(nowMillis) >= 0) {
@@ -234,8 +234,8 @@ final class ProducerSequenceStore {
 
     /**
      * Forgets one producer batch. The batches of a multi-queue log entry share a stored row, so the caller must evict
-     * all of them or none. Evicting by topic or by missing id counter is safe, because such batches have the same topic
-     * and all have an id counter.
+     * all of them or none. Evicting by topic does that, because they all have the same topic. So does evicting the
+     * batches without a message ID counter, because they all have one.
      */
     void evict(int row) {
         release(row);

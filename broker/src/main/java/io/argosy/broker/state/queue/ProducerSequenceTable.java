@@ -239,8 +239,8 @@ final class ProducerSequenceTable {
         }
         for (int slot = (gap + 1) & mask; table[slot] != 0; slot = (slot + 1) & mask) {
             int wanted = slotOf(table[slot] - 1);
-            // Move this row into the freed slot only if lookups still find it there: the freed slot must lie,
-            // cyclically, between the slot that the row hashes to and its current slot.
+            // Backward-shift deletion: move this row into the freed slot only if lookups would still find it there. The
+            // freed slot must lie, cyclically, between the slot that the row hashes to and its current slot.
             if (((slot - wanted) & mask) >= ((slot - gap) & mask)) {
                 table[gap] = table[slot];
                 gap = slot;

@@ -70,9 +70,9 @@ public final class PublishApplier implements CommandApplier {
     private ByteBuffer ids = ByteBuffer.allocate(4096);
     private long runKey;
 
-    // The number of log entries whose message ids have been remembered for deduplication since startup. About once a
-    // second, this count is saved in marks with the current store key. That shows which keys can be deleted once their
-    // entries have been evicted.
+    // The number of log entries whose message IDs have been added to the deduplication window since startup. About once
+    // a second, this count is noted together with the current store key. Once that many entries have left the window,
+    // the keys up to the noted one can be deleted.
     private long entriesSeen;
     private final ArrayDeque<KeyRangeMark> marks = new ArrayDeque<>();
 
@@ -250,9 +250,9 @@ public final class PublishApplier implements CommandApplier {
             hashes.next();
             duplicate[i] = recent.find(hashes.high(), hashes.low());
             if (duplicate[i]) {
-                // A duplicate reports the original's offset, or the original's ID if it is delayed or transactional. If
-                // only one of the two is delayed or transactional, report 0: an ID taken for an offset, or the reverse,
-                // could identify another message.
+                // A duplicate reports the original's position. That is a queue offset for an ordinary message, and an
+                // ID for a delayed or transactional one. If the duplicate and the original are of different kinds,
+                // report 0. The client would otherwise mistake one kind of number for the other.
                 offsets[i] = (recent.foundQueueId() == WAITING) == (queueId == WAITING) ? recent.foundOffset() : 0;
                 duplicates++;
             } else {

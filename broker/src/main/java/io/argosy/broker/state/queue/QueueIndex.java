@@ -121,21 +121,21 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         trimmable = limit;
     }
 
-    /** A component whose replicated state depends on trims. */
+    /** A component whose replicated state must be updated when retention deletes old log entries (a trim). */
     @FunctionalInterface
     public interface TrimListener {
-        /** Called while a trim is applied that deletes the entries after {@code previousIndex}, up to {@code upToIndex}. */
+        /** Called when retention deletes the log entries after {@code previousIndex}, up to {@code upToIndex}. */
         void trimmed(long previousIndex, long upToIndex, long entryTimeMillis);
     }
 
-    /** Sets the listener for trims. Call this before the first entry is applied. */
+    /** Sets the listener for deletions of old log entries. Call this before the first entry is applied. */
     public void onTrim(TrimListener listener) {
         trimListener = listener;
     }
 
     /**
-     * Sets the test for the times at which a trim deletes no message because of its age. Call this before the first
-     * entry is applied.
+     * Sets the predicate that suspends expiry by age: at a time for which it is true, retention deletes no message for
+     * being too old. Call this before the first entry is applied.
      */
     public void suspendExpiryWhile(LongPredicate suspendedAtMillis) {
         expirySuspended = suspendedAtMillis;
@@ -173,8 +173,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Returns the minimum offset that the queue would have if retention deleted the log up to the given index, and all
-     * messages that are expired at the given time.
+     * Predicts the queue's minimum offset after a retention run. The run would delete the log up to the given index,
+     * and all messages that are expired at the given time.
      */
     public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
         long expiryMillis = expirySuspended.test(timeMillis) ? trim.timeMillis : Math.max(trim.timeMillis, timeMillis);
@@ -592,9 +592,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         touchedCount = 0;
         if (trimChanged) {
-            // Publish the new deletion boundary only after the queues' new end offsets. Otherwise a reader could cache
-            // a minimum offset that ignores just-appended messages that are also deleted. Minimum offsets would then
-            // depend on how each replica batched the log entries.
+            // Publish the new deletion boundary only after the queues' new end offsets. The deletion may cover messages
+            // that were appended in this same batch. A reader that did not see them yet would cache too low a minimum
+            // offset, and the replicas could then disagree.
             trimChanged = false;
             trim = sequencedTrim;
             sweep.begin();

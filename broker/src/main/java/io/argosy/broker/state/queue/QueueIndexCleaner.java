@@ -27,8 +27,8 @@ final class QueueIndexCleaner {
     private static final int SINGLE_KEYS_MAX = 16;
 
     /**
-     * The maximum number of retained keys that a scan steps over to reach the next queue. For so few keys, stepping is
-     * cheaper than a new RocksDB seek.
+     * To reach the next queue's keys, a scan steps over at most this many keys that it keeps. For so few keys, stepping
+     * is cheaper than a new RocksDB seek.
      */
     private static final int SKIPPED_KEYS_MAX = 8;
 

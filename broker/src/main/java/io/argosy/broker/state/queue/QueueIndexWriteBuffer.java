@@ -174,8 +174,8 @@ final class QueueIndexWriteBuffer {
                 open(queue, rest.getLong(), nextRun(value, rest));
             } else if (type == APPEND) {
                 byte[] run = nextRun(value, rest);
-                // If the queue has no buffered row, the row that this record appended to was already written to the
-                // store in full, and its first journal record was deleted. Skip the record in that case.
+                // This journal record appends to a buffered index row. If there is no such row, it has already been
+                // written to the store in full, so skip the record.
                 if (queue.isOpen()) {
                     queue.add(run);
                 }
@@ -248,9 +248,9 @@ final class QueueIndexWriteBuffer {
     }
 
     /**
-     * Shrinks the buffer by writing out the index rows that the oldest journaled log entry started, and deleting that
-     * entry's journal rows. These journal rows are deleted together, because a restart loads them in key order and not
-     * in write order.
+     * Shrinks the buffer by evicting the oldest log entry in the journal. Writes the index rows that this entry started
+     * to the store, and deletes its journal rows. They must all go together, because a restart loads them in key order
+     * and not in write order.
      */
     private void evictOldestEntry() {
         long logIndex = journal.element().logIndex();

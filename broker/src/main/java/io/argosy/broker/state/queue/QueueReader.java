@@ -30,9 +30,9 @@ public final class QueueReader {
     private static final long NEAR_ENTRIES = 256;
 
     /**
-     * The maximum distance, in log entries, between two message ranges that share a disk read, if the entries hold
-     * batches for many queues. It is lower than {@link #NEAR_ENTRIES}, because only a small part of such an entry
-     * belongs to the queue being read.
+     * Two message ranges share a disk read if they are at most this many log entries apart. This limit applies to
+     * entries that hold batches for many queues. It is lower than {@link #NEAR_ENTRIES}, because most of such an entry
+     * belongs to other queues.
      */
     private static final long NEAR_MULTI_ENTRIES = 8;
 
@@ -122,9 +122,8 @@ public final class QueueReader {
             boolean nearby = next + 1 < runs.size() && runs.get(next + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)
                     .thenCompose(found -> {
-                        // Copy each log entry out of the shared read buffer. A message may be held for a while and
-                        // counts against memory limits only with its own size, so it must not keep the whole buffer in
-                        // memory.
+                        // Copy each log entry out of the shared read buffer. Otherwise one message would keep the whole
+                        // buffer alive, while only its own size counts against the memory limits.
                         List<LogEntry> entries =
                                 found.stream().map(LogEntry::owned).toList();
                         entries.forEach(entry -> read.put(entry.index(), entry));

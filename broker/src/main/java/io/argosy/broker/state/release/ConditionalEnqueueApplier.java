@@ -144,8 +144,8 @@ public record ConditionalEnqueueApplier(
 
     private void append(
             TopicView topic, PublishBatch batch, int first, int count, long logIndex, long entryTimeMillis) {
-        // Older broker versions did not index the FIFO message groups of messages that are enqueued this way. Index
-        // them only once the feature level shows that all replicas do, so that all have the same index.
+        // Older broker versions do not index the ordering keys of messages that this command enqueues. All replicas
+        // must build the same index, so index the keys only once the feature level shows that all of them can.
         TagHashes groups =
                 topic.isFifo() && features.isOn(Feature.TOGETHER) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
         queues.append(topic, batch.queueId(), logIndex, first, count, entryTimeMillis, batch::tagHash, groups);

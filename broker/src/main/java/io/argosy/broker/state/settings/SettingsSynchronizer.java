@@ -77,7 +77,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
         if (Command.kindOf(copy) == Command.Kind.CONFIGURE) {
             ConfigureTopic theirs = ConfigureTopic.decode(copy);
             // A shortened retention takes effect only after a grace period. Start a new grace period here, because this
-            // broker group may have been offline while the period elapsed in the other groups.
+            // broker group may have been offline while the period elapsed elsewhere.
             TopicSettings settings = theirs.settings().withGrace(RetentionGracePeriod.forAnHour(nowMillis));
             return topics.topic(theirs.name())
                     .filter(own -> theirs.settings().isNewerThan(own.shared()))

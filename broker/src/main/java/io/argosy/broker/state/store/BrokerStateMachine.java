@@ -150,9 +150,9 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Returns whether the command helps to free log space, so that it must be accepted even when the log is full. That
-     * is true of TRIM_LOG, and of KEEP, which copies waiting delayed and transactional messages to the state store so
-     * that their log file can be deleted.
+     * Returns whether the command helps to free log space, so that it must be accepted even when the log is full.
+     * TRIM_LOG deletes old entries. KEEP makes that possible by first copying waiting delayed and transactional
+     * messages to the state store.
      */
     @Override
     public boolean freesSpace(ByteBuffer payload) {

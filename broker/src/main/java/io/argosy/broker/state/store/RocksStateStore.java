@@ -602,8 +602,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     private CheckedFile check(String name, long sizeBytes) {
-        guard.enter(); // Block snapshot restores during the checksum verification.
-        // A file that a restore is replacing would look corrupt.
+        // Block snapshot restores during the checksum verification. A file that is being replaced would look corrupt.
+        guard.enter();
         try (Options options = new Options();
                 SstFileReader reader = new SstFileReader(options)) {
             reader.open(files.path().resolve(name).toString());

@@ -25,7 +25,7 @@ public final class BrokerGroupLifecycle {
 
     /**
      * The time until all clients learn that a broker group has started or stopped draining. Clients refresh their
-     * routes every 30 s, and other broker groups learn of the change a few seconds late.
+     * routes every 30 s. The extra 5 s let the other brokers, which also serve routes, learn of the change.
      */
     private static final long ROUTES_MILLIS = Duration.ofSeconds(35).toMillis();
 
@@ -42,8 +42,8 @@ public final class BrokerGroupLifecycle {
     }
 
     /**
-     * Returns the time, in epoch milliseconds, by which all clients will have refreshed their routes since the broker
-     * group's lifecycle stage (serving, draining or removed) last changed.
+     * Returns the time by which all clients will have learned of the broker group's current stage (serving, draining or
+     * removed), in epoch milliseconds. Clients learn of it when they refresh their routes.
      */
     public long propagatedMillis() {
         return last.timestampMillis() + ROUTES_MILLIS;

@@ -256,9 +256,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Registers a listener for each topic that other broker groups already host and that is now added to this broker
-     * group. The listener runs on the applier thread while the log entry is applied in memory. Register it before the
-     * first entry is applied.
+     * Registers a listener for topics that are extended to this broker group from elsewhere in the cluster. The
+     * listener runs on the applier thread while the log entry is applied in memory. Register it before the first entry
+     * is applied.
      */
     public void onSpread(SpreadListener listener) {
         spreadListeners.add(listener);

@@ -103,7 +103,7 @@ public record TopicView(
         return queueId >= 0 && queueId < queueCount;
     }
 
-    /** Returns whether the topic delivers the messages of each message group in order. */
+    /** Returns whether the topic delivers messages with the same ordering key in order. */
     public boolean isFifo() {
         return type == TopicType.FIFO;
     }
