@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
             "Requires the cluster secret or a superuser. Exits with code 5 if a part is missing, for example because"
                     + " a replica is unreachable."
         },
-        footer = {"argosy support-bundle --out bundle.zip", "argosy support-bundle --out - > bundle.zip"})
+        footer = {"argosy support-bundle --out bundle.zip", "argosy support-bundle --out -"})
 public final class SupportBundleCommand extends ClusterClientCommand implements Callable<Integer> {
 
     private static final Path STANDARD_OUTPUT = Path.of("-");
