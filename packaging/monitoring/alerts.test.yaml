@@ -644,9 +644,9 @@ tests:
   - name: ArgosyBrokerGroupFenced
     interval: 1m
     input_series:
-      - series: 'argosy_backup_state{job="argosy",instance="a:1"}'
-        values: 4 7x10
-      - series: 'argosy_backup_state{job="argosy",instance="b:1"}'
+      - series: 'argosy_backup_fenced{job="argosy",instance="a:1"}'
+        values: 0 1x10
+      - series: 'argosy_backup_fenced{job="argosy",instance="b:1"}'
         values: 0x10
     alert_rule_test:
       - alertname: ArgosyBrokerGroupFenced

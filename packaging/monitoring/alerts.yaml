@@ -259,7 +259,7 @@ groups:
         annotations:
           summary: "The standby replica {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
       - alert: ArgosyBrokerGroupFenced
-        expr: max without (instance) (argosy_backup_state) >= 5
+        expr: max without (instance) (argosy_backup_fenced) == 1
         labels:
           severity: critical
         annotations:

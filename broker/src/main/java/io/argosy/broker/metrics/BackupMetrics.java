@@ -46,6 +46,10 @@ public final class BackupMetrics {
                                 || info.getCheckpointOverdue()
                         ? 1
                         : 0);
+        metrics.gauge(
+                "argosy.backup.fenced",
+                "1 while the broker group rejects clients because of a hand-over or take-over",
+                () -> table.current().mode().isFenced() ? 1 : 0);
         metrics.total(
                 "argosy.backup.gaps",
                 "Gaps that the backup of the broker group has ever had",

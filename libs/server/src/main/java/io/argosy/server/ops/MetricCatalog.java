@@ -212,6 +212,9 @@ public final class MetricCatalog {
                     "argosy_standby_lag_seconds",
                     "Age of the last log entry that a standby replica has replayed, up to a minute if the original"
                             + " cluster is idle; 0 on other replicas"),
+            gauge(
+                    "argosy_backup_fenced",
+                    "1 while the broker group rejects clients because of a hand-over or take-over"),
             counter("argosy_backup_gaps_total", "Gaps that the backup of the broker group has ever had"),
             counter(
                     "argosy_backup_errors_total",

@@ -27,6 +27,7 @@ public enum AlertThreshold {
     /** The clock skew, in seconds, beyond which replicas treat a clock as wrong. */
     CLOCK_SECONDS(5, "ArgosyClockWrong"),
     BACKUP_LAG_SECONDS(300, "ArgosyBackupLags"),
+    STANDBY_LAG_SECONDS(300, "ArgosyStandbyLags"),
     OVERDUE_SECONDS(60, "ArgosyDelayedMessagesLate"),
     /**
      * The age in seconds of a consumer group's oldest unread message at which the Prometheus alert fires. The
