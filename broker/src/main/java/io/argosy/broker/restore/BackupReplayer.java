@@ -149,6 +149,11 @@ final class BackupReplayer implements Closeable {
         return progress;
     }
 
+    /** Returns whether a promotion at this replica is choosing the last entry. Does not block. */
+    boolean isHeld() {
+        return held;
+    }
+
     /** Lets the replay continue after {@link #catchUp}, unless a promotion was accepted. */
     void resume() {
         held = false;

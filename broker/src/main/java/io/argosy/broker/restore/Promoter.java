@@ -1,6 +1,7 @@
 package io.argosy.broker.restore;
 
 import com.google.protobuf.ByteString;
+import io.argosy.archive.ArchiveException;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.Seal;
@@ -70,11 +71,11 @@ record Promoter(
             requireReplayed(replayer.progress(), takeOver);
             ByteString replaced = takeOver ? seal(membership.groupUuid()) : ByteString.EMPTY;
             // The others pause before this replica reads the end of the backup, so none of them is past that end.
-            List<SyncStandbyResponse> paused = agreement.members(peers.ask(true));
+            var unused = peers.ask(true);
             try {
                 Progress progress = replayer.catchUp();
                 requireReplayed(progress, takeOver);
-                agreement.accept(propose(takeOver, progress, paused)
+                agreement.accept(propose(takeOver, progress)
                         .setReplacedGroupUuid(replaced)
                         .build());
             } finally {
@@ -142,7 +143,12 @@ record Promoter(
         UUID current = currentTimeline().id();
         JournalHead sealed = archive.open().seal(current, new Seal(Seal.Reason.TAKE_OVER, groupUuid, clock.millis()));
         Seal seal = sealed.seal().orElseThrow();
-        if (seal.reason() == Seal.Reason.TAKE_OVER && !seal.successorGroupUuid().equals(groupUuid)) {
+        if (seal.reason() != Seal.Reason.TAKE_OVER) {
+            throw new PromotionRejectedException("the original group cannot be fenced, because it has ended timeline "
+                    + current + " and not yet begun the next one. Run the command again; if the original group no"
+                    + " longer exists, promote with --copy and run 'argosy backup enable'");
+        }
+        if (!seal.successorGroupUuid().equals(groupUuid)) {
             throw new PromotionRejectedException("another broker group (" + seal.successorGroupUuid()
                     + ") took over this backup at " + Instant.ofEpochMilli(seal.timeMillis())
                     + ". If that group no longer exists, promote with --copy and run 'argosy backup enable'");
@@ -162,12 +168,12 @@ record Promoter(
                 .orElseThrow(() -> new IOException(config.from() + " contains no backup"));
     }
 
-    private Promotion.Builder propose(boolean takeOver, Progress progress, List<SyncStandbyResponse> paused)
-            throws IOException {
+    private Promotion.Builder propose(boolean takeOver, Progress progress) throws IOException {
         String timeline = file.record().getTimeline();
         LogPosition end = progress.position().orElseThrow();
         if (progress.state() == RestoreState.RESTORE_STATE_FAILED) {
-            for (SyncStandbyResponse other : paused) {
+            // Ask again, because a replica may have finished one more chunk after it was told to pause.
+            for (SyncStandbyResponse other : agreement.members(peers.ask(true))) {
                 if (other.getRecord().getTimeline().equals(timeline)
                         && other.getInfo().getReplayedIndex() > end.index()) {
                     end = new LogPosition(
@@ -187,12 +193,22 @@ record Promoter(
         long highestTerm = end.term();
         String warning = progress.problem();
         try {
+            Timeline current = currentTimeline();
+            JournalHead head = current.head();
+            highestTerm = Math.max(highestTerm, head.last().term());
+            boolean reachesEnd = current.id().toString().equals(timeline)
+                    && end.index() == head.last().index();
+            if (takeOver && config.to().isEmpty() && !reachesEnd) {
+                warning = "the backup ends at entry " + head.last().index() + " of timeline " + current.id() + ", "
+                        + head.last().time() + ", which the replay could not reach";
+            }
+            current.newestUsers().ifPresent(users -> commands.add(asCopy(users, nowMillis)));
             for (Timeline each : archive.open().timelines()) {
                 highestTerm = Math.max(highestTerm, each.head().last().term());
             }
-            currentTimeline().newestUsers().ifPresent(users -> commands.add(asCopy(users, nowMillis)));
         } catch (IOException e) {
-            if (takeOver || config.to().isPresent()) {
+            // A retry does not repair a damaged object, and the seal has already fenced the original group.
+            if (!(e instanceof ArchiveException) && (takeOver || config.to().isPresent())) {
                 throw e;
             }
             warning = warning.isEmpty() ? String.valueOf(e.getMessage()) : warning;

@@ -158,7 +158,8 @@ public final class RestoringReplica implements Closeable {
 
     private Duration poll() throws IOException {
         dependencies.reloadCredentials.run();
-        var responses = peers.ask(false);
+        // The others stay paused for as long as a promotion at this replica takes.
+        var responses = peers.ask(replayer.isHeld());
         synchronized (agreement) {
             // Nothing may be written once the data directory has been released.
             if (closed.getCount() > 0) {
