@@ -9,6 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.DirectoryStore;
+import io.argosy.archive.Gap;
 import io.argosy.cli.backup.StoredMessages.Place;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
@@ -203,7 +207,6 @@ class StandbyTest {
             Path unmounted = Files.move(primary.backup(), root.resolve("unmounted"));
             Files.createFile(primary.backup());
             send(producer, "orders", "first-", 10, 100_000);
-            Instant inGap = StoredMessages.betweenRequests();
             await().until(() -> !send(producer, "orders", "more-", 30, 100_000).isEmpty()
                     && !primary.backups().get(0).get("gaps").isEmpty());
             Files.delete(primary.backup());
@@ -219,6 +222,10 @@ class StandbyTest {
                 assertThat(read(reader, "orders")).containsAllEntriesOf(last);
             }
             standby.wipeAll();
+            // The leader keeps some chunks in memory during the outage, so only the journal knows where the gap begins.
+            Archive archive = new Archive(new DirectoryStore(primary.backup()), ArchiveKeys.NONE, "g1");
+            Gap gap = archive.currentTimeline().orElseThrow().head().gaps().get(0);
+            Instant inGap = gap.last().time().plusMillis(1);
             standby.restoreAll(Optional.of(inGap)).awaitRestores("failed");
             assertRejected(standby.tryPromote("--copy"), "in a gap", "nearest earlier", "nearest later");
         }
