@@ -127,6 +127,12 @@ final class GroupBootstrapper {
                     .withFlush(config.storage().flush());
         }
         Membership existing = first.get().membership().orElseThrow();
+        // A late replica stores the result as entry 1, which must be the same in all logs. Older versions report only
+        // their current membership.
+        Membership initial = seeds.values().stream()
+                .flatMap(seed -> seed.initialMembership().stream())
+                .findFirst()
+                .orElse(existing);
         String firstSeed = at(first.get().member().id());
         Set<ReplicaId> known = new HashSet<>();
         existing.voters().forEach(voter -> known.add(voter.id()));
@@ -137,7 +143,7 @@ final class GroupBootstrapper {
                             + ", and " + firstSeed + " to group " + existing.groupUuid());
                 }
             });
-            Optional<RaftMember> voter = existing.voter(seed);
+            Optional<RaftMember> voter = initial.voter(seed);
             if (voter.isEmpty() || !voter.get().equals(description.member())) {
                 throw new BootstrapException(firstSeed + " is not empty: it belongs to group "
                         + existing.groupUuid() + ", which does not know "
@@ -149,7 +155,7 @@ final class GroupBootstrapper {
             throw new BootstrapException(firstSeed + " is not empty: it belongs to group " + existing.groupUuid()
                     + " of replicas " + known + ", not " + seeds.keySet());
         }
-        return existing;
+        return initial;
     }
 
     /** Makes the configured peers durably store the initial membership, one at a time and in ID order. */

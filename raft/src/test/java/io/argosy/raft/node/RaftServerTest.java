@@ -316,6 +316,24 @@ class RaftServerTest {
         }
     }
 
+    @Test
+    void aRepeatedBootstrapGivesALateReplicaTheInitialMembership() throws IOException {
+        try (Replicas replicas = three().startAll()) {
+            network.adoptions(Replicas.id(3), false);
+            assertThatThrownBy(() -> replicas.node(1).bootstrap().join()).hasMessageContaining("did not adopt");
+            replicas.commit("before");
+            RaftNode leader = replicas.node(replicas.leader());
+            leader.operations().setPriority(Replicas.id(2), 1).join();
+            network.adoptions(Replicas.id(3), true);
+
+            replicas.node(3).bootstrap().join();
+
+            replicas.awaitCommands(List.of("before")::equals);
+            assertThat(replicas.node(3).log().readBlocking(1, 1).get(0).payload())
+                    .isEqualTo(leader.log().readBlocking(1, 1).get(0).payload());
+        }
+    }
+
     // Trouble
 
     @Test
