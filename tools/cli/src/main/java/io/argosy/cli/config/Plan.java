@@ -76,7 +76,7 @@ final class Plan {
         return caller.getUser();
     }
 
-    /** Returns the steps in execution order. Deletions come last, so that an earlier failure deletes nothing. */
+    /** Returns the steps in execution order. Topics and consumer groups are deleted last, so a failure keeps them. */
     List<Step> steps() {
         return Stream.concat(updates.stream(), deletions.stream()).toList();
     }

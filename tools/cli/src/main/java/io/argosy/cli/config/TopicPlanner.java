@@ -9,6 +9,7 @@ import static io.argosy.cli.config.ConfigSchema.TYPE;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.change.AlterTopic;
 import io.argosy.admin.change.CreateTopic;
+import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.config.ClusterState.TopicState;
 import io.argosy.cli.config.DesiredConfig.Resource;
@@ -16,6 +17,7 @@ import io.argosy.cli.topics.TopicBrokerGroupSpreader;
 import io.argosy.client.internal.admin.BrokerGroupChooser;
 import io.argosy.client.internal.admin.TopicChangePlanner;
 import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.wire.access.AccessPermission;
@@ -38,13 +40,21 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         List<String> prunable = existing.keySet().stream()
                 .filter(ResourceNames::creatableBySend)
                 .toList();
-        for (String name : plan.toPrune(
-                TOPICS,
-                prunable,
-                topic -> plan.usedBy(client -> client.getTopicsList().contains(topic)))) {
+        for (String name : plan.toPrune(TOPICS, prunable, this::reasonToKeep)) {
             plan.requireManage(AccessPermission.Resource.TOPIC, name);
             plan.addDeletion(TOPICS, name, () -> delete(name));
         }
+    }
+
+    /** Brokers list only some of a client's topics, so a client with a truncated list may use any topic. */
+    private Optional<String> reasonToKeep(String topic) {
+        return plan.usedBy(client -> client.getTopicsList().contains(topic))
+                .or(() -> cluster.clients().stream()
+                        .filter(ClientInfo::getMoreTopics)
+                        .findFirst()
+                        .map(client -> "the connected client " + ControlCharEscaper.shown(client.getClientId())
+                                + " uses more topics than the brokers list. If it does not use this one, run 'argosy"
+                                + " topic delete " + topic + "'"));
     }
 
     private void addStep(Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current) {

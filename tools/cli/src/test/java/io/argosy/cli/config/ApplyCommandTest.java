@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -309,6 +310,28 @@ final class ApplyCommandTest {
         assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
         assertThat(run.err()).contains("argosy cluster access log", "--force");
         assertThat(exported("/cluster/access").asText()).isEqualTo("off");
+    }
+
+    @Test
+    void pruneKeepsATopicThatIsMissingFromAClientsTruncatedTopicList() throws IOException {
+        List<String> topics =
+                IntStream.rangeClosed(10, 30).mapToObj(n -> "many-" + n).toList();
+        ok(apply("topics: " + topics));
+        try (ArgosyClient client = TestClusters.client(cluster.endpoints())) {
+            var builder = client.simpleConsumer("many").awaitDuration(Duration.ofMillis(10));
+            topics.forEach(builder::subscribe);
+            try (SimpleConsumer consumer = builder.build()) {
+                await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+                    assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
+                    assertThat(argosy("client list -o json").out()).contains("many-29");
+                });
+
+                Run run = ok(apply("{topics: {}}", "--prune", "--dry-run"));
+
+                assertThat(run.out()).doesNotContain("- topic many-");
+                assertThat(run.err()).contains("keeps topic many-30", "argosy topic delete many-30");
+            }
+        }
     }
 
     @Test
