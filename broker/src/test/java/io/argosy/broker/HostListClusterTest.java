@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,18 +32,22 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three brokers in this JVM whose configurations differ only in {@code self} and the data directory. */
+/** Brokers in this JVM that use {@code hosts}. Each block of four ports stands for one machine. */
 final class HostListClusterTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String LONG_RUN_ONLY = "SKIPPED: run it with scripts/verify.sh -Dargosy.long=true";
 
     private final List<Integer> ports =
-            Stream.generate(HostListClusterTest::fourFreePorts).limit(3).toList();
+            Stream.generate(HostListClusterTest::fourFreePorts).limit(4).toList();
     private final Instant bootstrapAt = Instant.now();
     private final Map<Integer, BrokerSupervisor> running = new TreeMap<>();
     private final List<Throwable> fatalErrors = new CopyOnWriteArrayList<>();
@@ -50,6 +55,11 @@ final class HostListClusterTest {
 
     @TempDir
     Path folder;
+
+    @BeforeEach
+    void writeSecret() throws IOException {
+        Files.writeString(folder.resolve("secret"), "0123456789abcdef0123456789abcdef");
+    }
 
     @AfterEach
     void stopAll() {
@@ -59,7 +69,6 @@ final class HostListClusterTest {
 
     @Test
     void hostsFormOneGroupGrowAndReplaceALostDiskWithoutACommand() throws Exception {
-        Files.writeString(folder.resolve("secret"), "0123456789abcdef0123456789abcdef");
         start(2, "two", 2);
         awaitReadiness(2, "waiting for 127.0.0.1:" + (ports.get(0) + 2) + " (cannot connect)");
         start(1, "one", 2);
@@ -89,6 +98,59 @@ final class HostListClusterTest {
         assertRejected(lost, "new", "belongs to replica " + (lost + 10) + ": write that number into");
     }
 
+    @Test
+    void aHostThatIsBeingRestoredPreventsTheBootstrap() throws IOException {
+        String from = "restore.from=file:" + Files.createDirectory(folder.resolve("backup"));
+        ResolvedConfig config = config("two", hosts(1, 2), "self=2", from);
+        ReplicaRestore restore = ReplicaRestore.start(
+                BrokerConfigKeys.configOf(config),
+                RestoreConfigKeys.configOf(config).orElseThrow());
+        try (restore) {
+            start(1, "one", 2);
+
+            awaitReadiness(1, "waiting for 127.0.0.1:" + (ports.get(1) + 2) + " (it is being restored from a backup)");
+        }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN_ONLY)
+    void anotherMachineTakesOverASlotOnlyAfterItsReplicaHasStopped() {
+        IntStream.rangeClosed(1, 3).forEach(slot -> start(slot, "disk" + slot, 3));
+        awaitVoters(1, 2, 3);
+        int slot = status(1).leading() ? 2 : 1;
+
+        start(4, config("disk4", slot == 1 ? hosts(4, 2, 3) : hosts(1, 4, 3), "self=" + slot));
+        awaitReadiness(4, "replica " + slot + " is still running");
+
+        stop(slot);
+        awaitVoters(3 - slot, 3, slot + 10);
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN_ONLY)
+    void individuallyConfiguredReplicasSwitchToHostsInARollingRestart() {
+        for (int id = 1; id <= 3; id++) {
+            start(id, individualConfig(id));
+        }
+        var unused = requireNonNull(running.get(1)).broker().node().bootstrap().join();
+        awaitVoters(1, 2, 3);
+        Optional<UUID> group = status(1).groupUuid();
+
+        stop(1);
+        start(1, "disk1", 3);
+        awaitVoters(1, 2, 3);
+
+        // A disk is lost while replica 3 still has its individual configuration.
+        stop(2);
+        start(2, "new", 3);
+        awaitVoters(1, 3, 12);
+
+        stop(3);
+        start(3, "disk3", 3);
+        awaitVoters(1, 3, 12);
+        assertThat(status(3).groupUuid()).isEqualTo(group);
+    }
+
     private void assertRejected(int slot, String directory, String message) {
         assertThatThrownBy(() -> start(slot, directory, 3))
                 .hasMessageContaining(message)
@@ -99,23 +161,54 @@ final class HostListClusterTest {
 
     /** Starts the broker of a slot with the first {@code hostCount} hosts as its list. */
     private void start(int slot, String directory, int hostCount) {
-        ElectionTiming timing = ElectionTiming.relaxed(3);
-        List<String> flags = List.of(
-                ports.stream()
-                        .limit(hostCount)
-                        .map(port -> "127.0.0.1:" + port)
+        start(slot, config(directory, hosts(IntStream.rangeClosed(1, hostCount).toArray()), "self=" + slot));
+    }
+
+    /** Returns the flags for a list of the given machines, which are numbered from 1. */
+    private List<String> hosts(int... machines) {
+        return List.of(
+                IntStream.of(machines)
+                        .mapToObj(machine -> "127.0.0.1:" + ports.get(machine - 1))
                         .collect(Collectors.joining(",", "hosts=", "")),
-                "self=" + slot,
-                "bootstrap.at=" + bootstrapAt,
+                "bootstrap.at=" + bootstrapAt);
+    }
+
+    private ResolvedConfig individualConfig(int id) {
+        int port = ports.get(id - 1);
+        List<String> replicas = new ArrayList<>();
+        for (int each = 1; each <= 3; each++) {
+            int first = ports.get(each - 1);
+            replicas.add(each + ".client=127.0.0.1:" + first);
+            replicas.add(each + ".peer=127.0.0.1:" + (first + 1));
+            replicas.add(each + ".admin=127.0.0.1:" + (first + 2));
+        }
+        return config(
+                "disk" + id,
+                List.of("replicas=" + String.join(",", replicas)),
+                "replica=" + id,
+                "client.port=" + port,
+                "peer.port=" + (port + 1),
+                "admin.port=" + (port + 2),
+                "ops.port=" + (port + 3));
+    }
+
+    private ResolvedConfig config(String directory, List<String> members, String... others) {
+        ElectionTiming timing = ElectionTiming.relaxed(3);
+        List<String> flags = new ArrayList<>(List.of(
                 "dataFolder=" + folder.resolve(directory),
                 "secretFile=" + folder.resolve("secret"),
                 "raft.segmentSize=2MiB",
                 "raft.electionMin=" + timing.electionMin().toMillis() + "ms",
-                "raft.electionMax=" + timing.electionMax().toMillis() + "ms");
-        ResolvedConfig config = new ConfigSources(Optional.empty(), Map.of(), flags).load(BrokerConfigKeys.ALL);
+                "raft.electionMax=" + timing.electionMax().toMillis() + "ms"));
+        flags.addAll(members);
+        flags.addAll(List.of(others));
+        return new ConfigSources(Optional.empty(), Map.of(), flags).load(BrokerConfigKeys.ALL);
+    }
+
+    private void start(int machine, ResolvedConfig config) {
         FatalErrorHandler failure = (exitCode, cause) -> fatalErrors.add(cause);
         running.put(
-                slot,
+                machine,
                 BrokerSupervisor.start(
                         () -> Broker.start(
                                 BrokerConfigKeys.configOf(config),

@@ -173,8 +173,11 @@ public final class MembershipAgent implements AutoCloseable {
         SortedMap<Integer, String> failures = new TreeMap<>();
         for (var request : requests.entrySet()) {
             try {
-                reports.put(
-                        request.getKey(), ReplicaReport.of(request.getValue().get()));
+                DescribeReplicaResponse response = request.getValue().get();
+                ReplicaReport.problemOf(response)
+                        .ifPresentOrElse(
+                                problem -> failures.put(request.getKey(), problem),
+                                () -> reports.put(request.getKey(), ReplicaReport.of(response)));
             } catch (ExecutionException e) {
                 failures.put(request.getKey(), HostConnections.describe(e));
             }

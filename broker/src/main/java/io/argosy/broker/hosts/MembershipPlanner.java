@@ -134,14 +134,26 @@ record MembershipPlanner(
     }
 
     private MembershipStep withoutLeader(SortedMap<Integer, GroupView> views) {
-        if (own().group().isPresent()) {
+        if (own().group().flatMap(view -> view.memberWith(own().store())).filter(Member::voter).isPresent()) {
             return new MembershipStep.None();
         }
         // This store may be needed for the first election.
         for (Map.Entry<Integer, GroupView> view : views.entrySet()) {
-            if (view.getValue().memberWith(own().store()).isPresent()) {
+            if (own().group().isEmpty() && view.getValue().memberWith(own().store()).isPresent()) {
                 return new MembershipStep.FinishBootstrap(view.getKey());
             }
+        }
+        // The advice to force a recovery, which can lose messages, is wrong while another host knows a leader.
+        Optional<Integer> leader = views.values().stream()
+                .max(Comparator.comparingLong(GroupView::term))
+                .map(GroupView::leader)
+                .filter(id -> id != 0);
+        if (leader.isPresent()) {
+            return new Wait("cannot reach the leader, replica " + leader.get()
+                    + ": check its admin port, and that 'hosts' is up to date on this machine");
+        }
+        if (own().group().isPresent()) {
+            return new MembershipStep.None();
         }
         return new Wait("the data directory is empty, and the broker group has no leader that could add this replica"
                 + (failures.isEmpty() ? "" : "; waiting for " + missingHosts())
@@ -172,7 +184,7 @@ record MembershipPlanner(
                 .map(id -> id + HostList.ID_STEP)
                 .orElse(hosts.ownSlot());
         if (own().id() >= unusedId) {
-            return new MembershipStep.Join(leaderSlot);
+            return unlessSlotIsInUse(leader, new MembershipStep.Join(leaderSlot));
         }
         if (!own().isUnused()) {
             return new Blocked("replica " + own().id() + " was removed from the broker group or replaced, and its"
@@ -199,9 +211,22 @@ record MembershipPlanner(
                 .filter(id -> HostList.slotOf(id) == hosts.ownSlot() && id < self.id())
                 .min(Comparator.naturalOrder());
         if (older.isPresent()) {
-            return new MembershipStep.Remove(leaderSlot, older.get());
+            return unlessSlotIsInUse(leader, new MembershipStep.Remove(leaderSlot, older.get()));
         }
         return self.voter() ? new MembershipStep.None() : new MembershipStep.Promote(leaderSlot);
+    }
+
+    /**
+     * Blocks a replacement while another member of this slot responds to the leader. Two machines then claim the slot,
+     * for example because a replaced machine has returned with an empty disk and its old host list.
+     */
+    private MembershipStep unlessSlotIsInUse(GroupView leader, MembershipStep step) {
+        return leader.responsive().stream()
+                .filter(id -> HostList.slotOf(id) == hosts.ownSlot() && id != own().id())
+                .findFirst()
+                .<MembershipStep>map(id -> new Blocked("replica " + id + " is still running on another machine, and has"
+                        + " the same position in 'hosts' as this broker. Stop the one that you do not need"))
+                .orElse(step);
     }
 
     private ReplicaReport own() {

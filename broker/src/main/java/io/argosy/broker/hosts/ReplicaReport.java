@@ -23,15 +23,18 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
      * A broker group as one replica sees it.
      *
      * @param leading whether the reporting replica is the leader
+     * @param leader the ID of the leader that the reporting replica knows, or 0
      * @param lastIndex the end of the reporting replica's log
      * @param retired the IDs of removed replicas
+     * @param responsive the IDs of the other members that respond to the reporting replica, if that is the leader
      */
     record GroupView(
-            UUID uuid, boolean leading, long term, long lastIndex, List<Member> members, List<Integer> retired) {
+            UUID uuid, boolean leading, int leader, long term, long lastIndex, List<Member> members, List<Integer> retired, List<Integer> responsive) {
 
         GroupView {
             members = List.copyOf(members);
             retired = List.copyOf(retired);
+            responsive = List.copyOf(responsive);
         }
 
         Optional<Member> memberWith(UUID store) {
@@ -70,10 +73,23 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
         return new GroupView(
                 membership.groupUuid(),
                 status.leading(),
+ status.leader().map(ReplicaId::value).orElse(0),
                 status.term(),
                 status.lastIndex(),
                 members,
-                membership.retired().stream().map(ReplicaId::value).toList());
+                membership.retired().stream().map(ReplicaId::value).toList(),
+ status.peers().stream().filter(peer -> !peer.silent()).map(peer -> peer.id().value()).toList());
+    }
+
+    /** Returns why a host's response describes no store, or empty if {@link #of(DescribeReplicaResponse)} accepts it. */
+    static Optional<String> problemOf(DescribeReplicaResponse response) {
+        if (!response.getStoreUuid().isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                response.hasRestore()
+                        ? "it is being restored from a backup"
+                        : response.getStatus().getMessage());
     }
 
     /** Returns the report of another host. */
@@ -100,10 +116,12 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
         return new GroupView(
                 uuid(response.getGroupUuid()),
                 response.getRole().equals(RaftRole.LEADER.name()),
+ response.getLeaderId(),
                 response.getTerm(),
                 response.getLastIndex(),
                 members,
-                response.getRetiredIdsList());
+                response.getRetiredIdsList(),
+ response.getPeersList().stream().filter(peer -> !peer.getSilent()).map(peer -> peer.getReplicaId()).toList());
     }
 
     private static UUID uuid(ByteString bytes) {

@@ -16,6 +16,8 @@
  * removed  the store has data, and the leader's membership does not name it: wait for the operator
  * </pre>
  *
+ * <p>A replica neither joins nor removes a member while another member of its slot responds to the leader.
+ *
  * <p>Safety does not depend on this package. Raft never lets an empty store vote, binds each replica ID to one store,
  * and validates every membership change, exactly as for an operator's command.
  *
