@@ -64,6 +64,10 @@ final class HostListCluster implements AutoCloseable {
         return "127.0.0.1:" + (cli.replicaPort(slot) + 1);
     }
 
+    String adminAddress(int slot) {
+        return "127.0.0.1:" + (cli.replicaPort(slot) + 2);
+    }
+
     Path brokerFile() {
         return folder.resolve("broker-g1.yaml");
     }

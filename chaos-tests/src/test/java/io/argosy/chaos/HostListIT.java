@@ -184,6 +184,38 @@ class HostListIT {
         }
     }
 
+    @Test
+    void emptyHostsRestoreABackupAndThenReplaceALostDisk() throws Exception {
+        try (HostListCluster cluster = new HostListCluster(folder)) {
+            String backup = "file:" + Files.createDirectory(folder.resolve("backup"));
+            Files.writeString(cluster.brokerFile(), "backup.url: " + backup + "\n", StandardOpenOption.APPEND);
+            cluster.start(NAME_SERVER, 1, 2, 3);
+            cluster.awaitReady(1, 2, 3);
+            awaitVoters(cluster, 1, 2, 3);
+            cluster.argosy("backup", "enable");
+            cluster.argosy("produce", TOPIC, "--queue", "0", "-m", "kept");
+            await().atMost(PATIENCE)
+                    .ignoreExceptionsInstanceOf(IllegalStateException.class)
+                    .until(() -> cluster.argosy("backup", "status").contains("archiving"));
+            cluster.argosy("backup", "hand-over", "--yes");
+
+            cluster.wipe(1, 2, 3);
+            Files.writeString(cluster.brokerFile(), "restore.from: " + backup + "\n", StandardOpenOption.APPEND);
+            cluster.start(1, 2, 3);
+            cluster.awaitReadiness("argosy backup promote", 1, 2, 3);
+            cluster.argosy("backup", "promote", "--take-over", "--yes", "--admin", cluster.adminAddress(1));
+            cluster.awaitReady(1, 2, 3);
+            awaitVoters(cluster, 1, 2, 3);
+
+            // The restore key is still in the file.
+            cluster.wipe(1);
+            cluster.start(1);
+            cluster.awaitReady(1);
+            awaitVoters(cluster, 2, 3, 11);
+            assertThat(stored(cluster)).containsExactly("kept");
+        }
+    }
+
     /** Starts a broker and waits for a step. Being ready counts too, because a late kill can let a step slip by. */
     private static void runUntil(HostListCluster cluster, int slot, String step) {
         cluster.start(slot);

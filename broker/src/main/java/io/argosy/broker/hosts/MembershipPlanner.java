@@ -134,12 +134,16 @@ record MembershipPlanner(
     }
 
     private MembershipStep withoutLeader(SortedMap<Integer, GroupView> views) {
-        if (own().group().flatMap(view -> view.memberWith(own().store())).filter(Member::voter).isPresent()) {
+        if (own().group()
+                .flatMap(view -> view.memberWith(own().store()))
+                .filter(Member::voter)
+                .isPresent()) {
             return new MembershipStep.None();
         }
         // This store may be needed for the first election.
         for (Map.Entry<Integer, GroupView> view : views.entrySet()) {
-            if (own().group().isEmpty() && view.getValue().memberWith(own().store()).isPresent()) {
+            if (own().group().isEmpty()
+                    && view.getValue().memberWith(own().store()).isPresent()) {
                 return new MembershipStep.FinishBootstrap(view.getKey());
             }
         }

@@ -29,7 +29,14 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
      * @param responsive the IDs of the other members that respond to the reporting replica, if that is the leader
      */
     record GroupView(
-            UUID uuid, boolean leading, int leader, long term, long lastIndex, List<Member> members, List<Integer> retired, List<Integer> responsive) {
+            UUID uuid,
+            boolean leading,
+            int leader,
+            long term,
+            long lastIndex,
+            List<Member> members,
+            List<Integer> retired,
+            List<Integer> responsive) {
 
         GroupView {
             members = List.copyOf(members);
@@ -73,12 +80,15 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
         return new GroupView(
                 membership.groupUuid(),
                 status.leading(),
- status.leader().map(ReplicaId::value).orElse(0),
+                status.leader().map(ReplicaId::value).orElse(0),
                 status.term(),
                 status.lastIndex(),
                 members,
                 membership.retired().stream().map(ReplicaId::value).toList(),
- status.peers().stream().filter(peer -> !peer.silent()).map(peer -> peer.id().value()).toList());
+                status.peers().stream()
+                        .filter(peer -> !peer.silent())
+                        .map(peer -> peer.id().value())
+                        .toList());
     }
 
     /** Returns why a host's response describes no store, or empty if {@link #of(DescribeReplicaResponse)} accepts it. */
@@ -116,12 +126,15 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
         return new GroupView(
                 uuid(response.getGroupUuid()),
                 response.getRole().equals(RaftRole.LEADER.name()),
- response.getLeaderId(),
+                response.getLeaderId(),
                 response.getTerm(),
                 response.getLastIndex(),
                 members,
                 response.getRetiredIdsList(),
- response.getPeersList().stream().filter(peer -> !peer.getSilent()).map(peer -> peer.getReplicaId()).toList());
+                response.getPeersList().stream()
+                        .filter(peer -> !peer.getSilent())
+                        .map(peer -> peer.getReplicaId())
+                        .toList());
     }
 
     private static UUID uuid(ByteString bytes) {

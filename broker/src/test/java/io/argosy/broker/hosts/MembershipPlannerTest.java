@@ -126,11 +126,14 @@ final class MembershipPlannerTest {
         var afterStop = new GroupView(GROUP, true, 1, 5, 50, members, List.of(), List.of(3, 12));
         Optional<ReplicaReport> learner = report(12, NEW_DISK, view(false, 50, members));
 
-        assertThat(plan(2, List.of(report(1, store(1), beforeJoin), wiped(12), DOWN)).toString())
+        assertThat(plan(2, List.of(report(1, store(1), beforeJoin), wiped(12), DOWN))
+                        .toString())
                 .contains("Blocked", "replica 2 is still running");
-        assertThat(plan(2, List.of(report(1, store(1), beforeRemoval), learner, DOWN)).toString())
+        assertThat(plan(2, List.of(report(1, store(1), beforeRemoval), learner, DOWN))
+                        .toString())
                 .contains("Blocked", "replica 2 is still running");
-        assertThat(plan(2, List.of(report(1, store(1), afterStop), learner, DOWN))).isEqualTo(new Remove(1, 2));
+        assertThat(plan(2, List.of(report(1, store(1), afterStop), learner, DOWN)))
+                .isEqualTo(new Remove(1, 2));
     }
 
     @Test
@@ -140,7 +143,8 @@ final class MembershipPlannerTest {
         var wipedAgain = Optional.of(new ReplicaReport("g1", 2, store(22), Optional.empty()));
 
         for (Optional<ReplicaReport> own : List.of(wipedAgain, report(12, NEW_DISK, follower))) {
-            assertThat(plan(2, List.of(report(1, store(1), follower), own, DOWN)).toString())
+            assertThat(plan(2, List.of(report(1, store(1), follower), own, DOWN))
+                            .toString())
                     .contains("Wait", "cannot reach the leader, replica 4")
                     .doesNotContain("recover");
         }
@@ -148,7 +152,8 @@ final class MembershipPlannerTest {
 
     @Test
     void theLeaderWithTheHighestTermDecides() {
-        var current = new GroupView(GROUP, true, 3, 6, 60, List.of(voter(1), voter(3), voter(12)), List.of(2), List.of());
+        var current =
+                new GroupView(GROUP, true, 3, 6, 60, List.of(voter(1), voter(3), voter(12)), List.of(2), List.of());
 
         assertThat(plan(2, List.of(leader(1, FOUNDERS), wiped(2), report(3, store(3), current))))
                 .isEqualTo(new ChangeId(22));
@@ -173,7 +178,8 @@ final class MembershipPlannerTest {
     @Test
     void hostsThatContradictTheListStopEveryStep() {
         var otherName = Optional.of(new ReplicaReport("g2", 3, store(3), Optional.empty()));
-        var otherGroup = report(3, store(3), new GroupView(new UUID(8, 8), false, 0, 1, 1, FOUNDERS, List.of(), List.of()));
+        var otherGroup =
+                report(3, store(3), new GroupView(new UUID(8, 8), false, 0, 1, 1, FOUNDERS, List.of(), List.of()));
 
         assertThat(plan(1, List.of(wiped(1), leader(1, FOUNDERS), DOWN)).toString())
                 .contains("Blocked", "the broker at mq2:3 is replica 1, but is at position 2");
