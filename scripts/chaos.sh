@@ -28,6 +28,8 @@ Usage: $ARGOSY_CALLER [--scenario S] [--minutes N] [--rate R] [--seed S] [--dir 
                            leaders are killed; needs the source tree
                       S15  two broker groups: one is killed entirely, for --minutes (default 1), and one is drained and removed;
                            RocketMQ gRPC clients (Java, Node.js), a remoting client and the Argosy client each send at --rate
+                      S16  leaders are killed while the backup runs, for --minutes (default: two kills); all data is deleted,
+                           and the broker group is restored to three random times; needs the source tree
   --unread N        S15: unread messages in the broker group that is drained (default 100000)
   --max-gap MS      S15: maximum time without an acknowledged send while a broker group is down (default 10000)
   --minutes N       how long to inject faults (default 5; 0 injects each fault once)
@@ -57,10 +59,10 @@ while [ $# -gt 0 ]; do
     --scenario)
       need "$1" "a scenario" "${2:-}"
       case $2 in
-        [Ss][1-9] | [Ss]1[0-5]) scenario=S${2#?} ;;
+        [Ss][1-9] | [Ss]1[0-6]) scenario=S${2#?} ;;
         smoke) scenario=S1 ;;
         mix) scenario=S2 ;;
-        *) refuse "$1 takes S1 to S15, not '$2'" ;;
+        *) refuse "$1 takes S1 to S16, not '$2'" ;;
       esac
       shift 2 ;;
     --unread) need_number "$1" 10 2000000 "${2:-}"; of_groups+=("$1" "$2"); shift 2 ;;
@@ -94,6 +96,11 @@ if [ "$scenario" = S15 ] && [ -z "$planted" ]; then
   exit
 fi
 [ ${#of_groups[@]} = 0 ] || refuse "${of_groups[0]} is for --scenario S15"
+if [ "$scenario" = S16 ] && [ -z "$planted" ]; then
+  [ -d chaos-tests ] || refuse "S16 needs the RocketMQ gRPC client, which only the source tree has"
+  run_on_own_cluster "$dir" "$base_port" restore.RestoreRun ${options[@]+"${options[@]}"}
+  exit
+fi
 [ -n "$planted" ] || options+=(--scenario "$scenario")
 if [ -f chaos-tests/src/test/resources/release-7/broker.jar.gz ]; then
   mkdir -p chaos-tests/target

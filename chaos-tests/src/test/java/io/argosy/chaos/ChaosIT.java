@@ -3,6 +3,7 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.chaos.groups.GroupsRun;
+import io.argosy.chaos.restore.RestoreRun;
 import io.argosy.chaos.run.ChaosRun;
 import io.argosy.embedded.PortBlockReservation;
 import java.io.ByteArrayOutputStream;
@@ -33,7 +34,9 @@ class ChaosIT {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15"})
+            strings = {
+                "S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15", "S16"
+            })
     void noPromiseIsBroken(String scenario) throws IOException {
         Path folder = Path.of(TestCluster.required("argosy.work")).resolve("chaos");
         RunDirectoryCleaner.delete(folder);
@@ -53,14 +56,22 @@ class ChaosIT {
             options.addAll(List.of("--first-release", Release.LEVEL_7.unpack().toString()));
         }
 
-        boolean ofGroups = scenario.equals("S15");
-        options.addAll(ofGroups ? List.of("--unread", "20000") : List.of("--scenario", scenario));
-
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
 
-        int exitCode = new CommandLine(ofGroups ? new GroupsRun(out) : new ChaosRun(out))
-                .execute(options.toArray(String[]::new));
+        Object run = switch (scenario) {
+            case "S15" -> {
+                options.addAll(List.of("--unread", "20000"));
+                yield new GroupsRun(out);
+            }
+            case "S16" -> new RestoreRun(out);
+            default -> {
+                options.addAll(List.of("--scenario", scenario));
+                yield new ChaosRun(out);
+            }
+        };
+
+        int exitCode = new CommandLine(run).execute(options.toArray(String[]::new));
 
         String report = printed.toString(StandardCharsets.UTF_8);
         assertThat(exitCode).withFailMessage(() -> report).isZero();

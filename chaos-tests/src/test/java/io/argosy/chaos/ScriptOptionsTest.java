@@ -18,7 +18,7 @@ class ScriptOptionsTest {
     @ParameterizedTest
     @CsvSource(quoteCharacter = '"', delimiter = '|', textBlock = """
             chaos.sh --rate               | --rate needs a number from 10 to 20000
-            chaos.sh --scenario S16       | --scenario takes S1 to S15, not 'S16'
+            chaos.sh --scenario S17       | --scenario takes S1 to S16, not 'S17'
             chaos.sh --unread 100         | --unread is for --scenario S15
             chaos.sh --max-gap 1000       | --max-gap is for --scenario S15
             chaos.sh --table              | --table needs folders of runs

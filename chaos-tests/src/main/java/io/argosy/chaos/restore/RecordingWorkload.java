@@ -1,0 +1,210 @@
+package io.argosy.chaos.restore;
+
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.RocketMqClientFactory;
+import io.argosy.chaos.restore.RecordedMessage.Kind;
+import io.argosy.chaos.restore.RecordedMessage.Request;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
+import org.apache.rocketmq.client.apis.message.Message;
+import org.apache.rocketmq.client.apis.message.MessageBuilder;
+import org.apache.rocketmq.client.apis.message.MessageView;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.apache.rocketmq.client.apis.producer.Transaction;
+import org.apache.rocketmq.client.apis.producer.TransactionResolution;
+import org.apache.rocketmq.client.java.impl.producer.SendReceiptImpl;
+import org.apache.rocketmq.client.java.message.MessageViewImpl;
+
+/**
+ * Sends normal, delayed and transactional messages and consumes them with the RocketMQ gRPC client, and records when
+ * each request began and succeeded. The key of a message is its ID.
+ */
+final class RecordingWorkload implements AutoCloseable {
+
+    static final String TOPIC = "orders";
+    static final String GROUP = "billing";
+
+    private static final ClientServiceProvider PROVIDER = ClientServiceProvider.loadService();
+    private static final int THREADS = 16;
+    private static final int RECEIVERS = 2;
+    private static final int PAUSE_MILLIS_MAX = 3_000;
+    private static final Duration INVISIBLE = Duration.ofSeconds(10);
+
+    /** Limits the messages that stay delayed or open, because the broker lists at most 1,000 of each. */
+    private static final int UNRESOLVED_MAX = 200;
+
+    private final Map<Long, RecordedMessage> history = new ConcurrentHashMap<>();
+    private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(THREADS + RECEIVERS + 1);
+    private final Semaphore sendsInFlight = new Semaphore(THREADS / 2);
+    private final AtomicLong failedRequests = new AtomicLong();
+    private final SplittableRandom random;
+    private final Producer producer;
+    private final SimpleConsumer consumer;
+    private int unresolved;
+
+    /** @param rate the messages per second while the broker group responds */
+    RecordingWorkload(String endpoints, int rate, SplittableRandom random) throws ClientException {
+        this.random = random;
+        RocketMqClientFactory clients = new RocketMqClientFactory(endpoints, false);
+        // Only recorded requests may resolve a transaction.
+        producer = clients.transactionProducer(TOPIC, message -> TransactionResolution.UNKNOWN);
+        consumer = clients.simpleConsumer(GROUP, TOPIC, Duration.ofSeconds(1));
+        var unused = threads.scheduleWithFixedDelay(this::sendNext, 0, 1_000_000 / rate, MICROSECONDS);
+        for (int i = 0; i < RECEIVERS; i++) {
+            unused = threads.scheduleWithFixedDelay(this::receive, 0, 10, MILLISECONDS);
+        }
+    }
+
+    Collection<RecordedMessage> history() {
+        return history.values();
+    }
+
+    long failedRequests() {
+        return failedRequests.get();
+    }
+
+    /** Returns whether a send that began after the given time has succeeded. */
+    boolean hasSentAfter(long millis) {
+        long now = System.currentTimeMillis();
+        return history().stream().anyMatch(message -> !message.send.beganBy(millis) && message.send.succeededBy(now));
+    }
+
+    static long idOf(Collection<String> keys) {
+        return Long.parseLong(keys.iterator().next());
+    }
+
+    private void sendNext() {
+        if (!sendsInFlight.tryAcquire()) {
+            return;
+        }
+        Kind kind = switch (random.nextInt(20)) {
+            case 0, 1 -> Kind.DUE_SOON;
+            case 2 -> Kind.DUE_TOMORROW;
+            case 3, 4 -> Kind.COMMITTED;
+            case 5 -> Kind.ROLLED_BACK;
+            default -> Kind.NORMAL;
+        };
+        RecordedMessage message = new RecordedMessage(history.size(), kind);
+        history.put(message.id, message);
+        int pauseMillis = random.nextInt(PAUSE_MILLIS_MAX);
+        boolean waits = kind != Kind.NORMAL && kind != Kind.DUE_SOON;
+        boolean staysUnresolved = waits && random.nextInt(10) == 0 && unresolved++ < UNRESOLVED_MAX;
+        threads.execute(() -> {
+            try {
+                record(message.send, () -> send(message, pauseMillis))
+                        .filter(resolution -> waits && !staysUnresolved)
+                        .ifPresent(resolution -> {
+                            var unused = threads.schedule(
+                                    () -> record(message.resolution, resolution), pauseMillis, MILLISECONDS);
+                        });
+            } finally {
+                sendsInFlight.release();
+            }
+        });
+    }
+
+    /** Sends the message, and returns the request that commits, rolls back or recalls it. */
+    private Callable<Object> send(RecordedMessage message, int delayMillis) throws ClientException {
+        MessageBuilder builder = PROVIDER.newMessageBuilder()
+                .setTopic(TOPIC)
+                .setKeys(Long.toString(message.id))
+                .setBody(RecordedMessage.body(message.id));
+        long now = System.currentTimeMillis();
+        return switch (message.kind) {
+            case NORMAL -> {
+                long offset = ((SendReceiptImpl) producer.send(builder.build())).getOffset();
+                message.sawOffset(offset, System.currentTimeMillis());
+                yield () -> true;
+            }
+            case DUE_SOON ->
+                sendDelayed(builder.setDeliveryTimestamp(now + delayMillis).build());
+            case DUE_TOMORROW ->
+                sendDelayed(
+                        builder.setDeliveryTimestamp(now + Duration.ofDays(1).toMillis())
+                                .build());
+            case COMMITTED, ROLLED_BACK -> {
+                Transaction transaction = producer.beginTransaction();
+                producer.send(builder.build(), transaction);
+                yield () -> {
+                    if (message.kind == Kind.COMMITTED) {
+                        transaction.commit();
+                    } else {
+                        transaction.rollback();
+                    }
+                    return true;
+                };
+            }
+        };
+    }
+
+    private Callable<Object> sendDelayed(Message message) throws ClientException {
+        String handle = producer.send(message).getRecallHandle();
+        return () -> producer.recallMessage(TOPIC, handle);
+    }
+
+    private void receive() {
+        List<MessageView> received = record(new Request(), () -> consumer.receive(32, INVISIBLE))
+                .orElseGet(() -> {
+                    PollingWaiter.pause(100);
+                    return List.of();
+                });
+        for (MessageView view : received) {
+            RecordedMessage message = history.get(idOf(view.getKeys()));
+            if (message == null) {
+                continue; // The checker finds this message in its queue, and reports that it was never sent.
+            }
+            message.sawOffset(((MessageViewImpl) view).getOffset(), System.currentTimeMillis());
+            // Some messages stay in flight, so that the consumer group's progress is more than one offset per queue.
+            if (message.id % 10 != 0 || view.getDeliveryAttempt() > 1) {
+                message.ack.began(System.currentTimeMillis());
+                var unused = consumer.ackAsync(view).whenComplete((nothing, failure) -> {
+                    if (failure == null) {
+                        message.ack.succeeded(System.currentTimeMillis());
+                    } else {
+                        failedRequests.incrementAndGet();
+                    }
+                });
+            }
+        }
+    }
+
+    /** Makes a request. A failure is expected while the leader is down, and leaves the outcome unknown. */
+    private <T> Optional<T> record(Request request, Callable<T> call) {
+        request.began(System.currentTimeMillis());
+        try {
+            T response = call.call();
+            request.succeeded(System.currentTimeMillis());
+            return Optional.of(response);
+        } catch (Exception e) {
+            failedRequests.incrementAndGet();
+            return Optional.empty();
+        }
+    }
+
+    /** Stops the clients, so that no retry reaches a restored broker group. */
+    @Override
+    public void close() throws IOException {
+        threads.shutdownNow();
+        PollingWaiter.await("the clients' threads end", threads::isTerminated);
+        try (producer) {
+            consumer.close();
+        }
+    }
+}

@@ -1,0 +1,178 @@
+package io.argosy.chaos.restore;
+
+import io.argosy.chaos.history.GuaranteeViolation;
+import io.argosy.chaos.restore.RecordedMessage.Kind;
+import io.argosy.chaos.restore.RestoredState.QueuedMessage;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Compares a restored broker group with the recorded history at the restored time. A request that had succeeded by then
+ * must have its effect, and a request that began later must have none. A request that was in flight or had failed may
+ * have either result.
+ */
+final class RestoreChecker {
+
+    record Violation(GuaranteeViolation kind, long id, String detail) {}
+
+    /** The facts that the history determines. A run in which one of them never occurs has not tested that fact. */
+    enum Fact {
+        QUEUED,
+        SENT_LATER,
+        DELAYED,
+        OPEN_TRANSACTION,
+        CANCELED,
+        CONSUMED,
+        UNCONSUMED
+    }
+
+    /** @param checked the number of messages for which the history determined each fact */
+    record Result(List<Violation> violations, Map<Fact, Long> checked) {}
+
+    private enum Place {
+        ABSENT,
+        WAITING,
+        QUEUED
+    }
+
+    private final long timeMillis;
+    private final RestoredState restored;
+    private final List<Violation> violations = new ArrayList<>();
+    private final Map<Fact, Long> checked = new EnumMap<>(Fact.class);
+
+    private RestoreChecker(long timeMillis, RestoredState restored) {
+        this.timeMillis = timeMillis;
+        this.restored = restored;
+    }
+
+    static Result check(Collection<RecordedMessage> history, long timeMillis, RestoredState restored) {
+        return new RestoreChecker(timeMillis, restored).check(history);
+    }
+
+    private Result check(Collection<RecordedMessage> history) {
+        Map<Long, Place> places = new HashMap<>();
+        Map<Long, Long> offsets = new HashMap<>();
+        Map<Integer, Long> queueEnds = new HashMap<>();
+        for (QueuedMessage message : restored.queued()) {
+            long end = queueEnds.getOrDefault(message.queueId(), 0L);
+            if (message.offset() != end) {
+                report(GuaranteeViolation.GAP, message.id(), "has offset " + message.offset() + " instead of " + end);
+            }
+            if (!message.body().equals(ByteBuffer.wrap(RecordedMessage.body(message.id())))) {
+                report(GuaranteeViolation.CORRUPT, message.id(), "has another body than the one that was sent");
+            }
+            queueEnds.put(message.queueId(), message.offset() + 1);
+            offsets.put(message.id(), message.offset());
+            put(places, message.id(), Place.QUEUED);
+        }
+        restored.waiting().forEach(id -> put(places, id, Place.WAITING));
+        for (long id : restored.delivered()) {
+            if (!offsets.containsKey(id)) {
+                report(GuaranteeViolation.VANISHED, id, "was delivered, but is in no queue");
+            }
+        }
+        for (RecordedMessage message : history) {
+            Place place = places.getOrDefault(message.id, Place.ABSENT);
+            places.remove(message.id);
+            checkPlace(message, place);
+            Long offset = offsets.get(message.id);
+            if (offset != null) {
+                checkOffset(message, offset);
+                checkProgress(message);
+            }
+        }
+        places.keySet().forEach(id -> report(GuaranteeViolation.PHANTOM, id, "was never sent"));
+        return new Result(List.copyOf(violations), checked);
+    }
+
+    private void put(Map<Long, Place> places, long id, Place place) {
+        if (places.put(id, place) != null) {
+            report(GuaranteeViolation.TWICE, id, "is stored twice");
+        }
+    }
+
+    private void checkPlace(RecordedMessage message, Place place) {
+        Set<Place> allowed = allowedPlaces(message);
+        if (!allowed.contains(place)) {
+            report(
+                    violationOf(message, place),
+                    message.id,
+                    "(" + message.kind + ") is " + place + " instead of " + allowed);
+        } else if (allowed.size() == 1) {
+            count(
+                    switch (place) {
+                        case QUEUED -> Fact.QUEUED;
+                        case WAITING -> message.kind == Kind.DUE_TOMORROW ? Fact.DELAYED : Fact.OPEN_TRANSACTION;
+                        case ABSENT -> message.send.beganBy(timeMillis) ? Fact.CANCELED : Fact.SENT_LATER;
+                    });
+        }
+    }
+
+    private Set<Place> allowedPlaces(RecordedMessage message) {
+        Set<Place> allowed = EnumSet.noneOf(Place.class);
+        if (!message.send.succeededBy(timeMillis)) {
+            allowed.add(Place.ABSENT);
+        }
+        if (message.send.beganBy(timeMillis) && !message.resolution.succeededBy(timeMillis)) {
+            allowed.add(message.kind == Kind.NORMAL || message.kind == Kind.DUE_SOON ? Place.QUEUED : Place.WAITING);
+        }
+        if (message.resolution.beganBy(timeMillis)) {
+            allowed.add(message.kind == Kind.COMMITTED ? Place.QUEUED : Place.ABSENT);
+        }
+        // A delivery proves that the send and the commit took effect, even if their responses were lost.
+        if (message.offsetAt(timeMillis).isPresent()) {
+            allowed.retainAll(Set.of(Place.QUEUED));
+        }
+        return allowed;
+    }
+
+    private GuaranteeViolation violationOf(RecordedMessage message, Place place) {
+        if (!message.send.beganBy(timeMillis)) {
+            return GuaranteeViolation.PHANTOM;
+        }
+        if (place != Place.QUEUED) {
+            return GuaranteeViolation.LOST;
+        }
+        if (message.resolution.beganBy(timeMillis)) {
+            return GuaranteeViolation.ABORTED;
+        }
+        return message.kind == Kind.DUE_TOMORROW ? GuaranteeViolation.EARLY : GuaranteeViolation.BEFORE_COMMIT;
+    }
+
+    private void checkOffset(RecordedMessage message, long offset) {
+        long expected = message.offsetAt(timeMillis).orElse(offset);
+        if (offset != expected) {
+            report(GuaranteeViolation.MOVED, message.id, "has offset " + offset + ", but had " + expected);
+        }
+    }
+
+    private void checkProgress(RecordedMessage message) {
+        boolean delivered = restored.delivered().contains(message.id);
+        if (message.ack.succeededBy(timeMillis)) {
+            count(Fact.CONSUMED);
+            if (delivered) {
+                report(GuaranteeViolation.AFTER_ACK, message.id, "was acknowledged, but is delivered again");
+            }
+        } else if (!message.ack.beganBy(timeMillis)) {
+            count(Fact.UNCONSUMED);
+            if (!delivered) {
+                report(GuaranteeViolation.UNDELIVERED, message.id, "was not acknowledged, but is not delivered");
+            }
+        }
+    }
+
+    private void count(Fact fact) {
+        checked.merge(fact, 1L, Long::sum);
+    }
+
+    private void report(GuaranteeViolation kind, long id, String detail) {
+        violations.add(new Violation(kind, id, detail));
+    }
+}

@@ -1,0 +1,238 @@
+package io.argosy.chaos.restore;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.ReplicaAdminConnections;
+import io.argosy.chaos.RunDirectoryCleaner;
+import io.argosy.chaos.TestClusterOptions;
+import io.argosy.chaos.history.GuaranteeViolation;
+import io.argosy.chaos.restore.RestoreChecker.Fact;
+import io.argosy.proto.v1.BackupInfo;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Runs scenario S16. The seed determines the messages, the pauses between the kills, and the restored times. Each
+ * restore takes over the backup from the previous one, and the name server keeps running throughout.
+ */
+@Command(name = "restore", mixinStandardHelpOptions = true)
+public final class RestoreRun implements Callable<Integer> {
+
+    private static final int RESTORES = 3;
+    private static final int KILLS_MIN = 2;
+    private static final int EXAMPLES_MAX = 10;
+
+    private final PrintStream out;
+    private final long beganMillis = System.currentTimeMillis();
+    private final Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
+    private final Set<Fact> untested = EnumSet.allOf(Fact.class);
+    private int kills;
+
+    @Mixin
+    private TestClusterOptions own = new TestClusterOptions();
+
+    @Option(names = "--seconds", defaultValue = "0", description = "Minimum time for which leaders are killed")
+    private int seconds;
+
+    @Option(names = "--rate", defaultValue = "300", description = "Messages per second")
+    private int rate;
+
+    @Option(names = "--seed", defaultValue = "1")
+    private long seed;
+
+    /** @param out the stream for progress and the final result */
+    public RestoreRun(PrintStream out) {
+        this.out = out;
+    }
+
+    public static void main(String[] args) {
+        System.exit(new CommandLine(new RestoreRun(System.out)).execute(args));
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        Path folder = own.cluster(Map.of()).folder().toAbsolutePath();
+        for (String earlier : List.of("backup", "backup.key", "report.html", "result.json")) {
+            RunDirectoryCleaner.delete(folder.resolve(earlier));
+        }
+        String url = "file:" + Files.createDirectories(folder.resolve("backup"));
+        Map<String, String> environment = Map.of(
+                "ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1",
+                "ARGOSY_BACKUP_URL", url,
+                "ARGOSY_BACKUP_KEY_FILE", folder.resolve("backup.key").toString(),
+                "ARGOSY_BACKUP_INTERVAL", "200ms",
+                "ARGOSY_BACKUP_CHECKPOINT_INTERVAL", "3s");
+        out.printf(Locale.ROOT, "S16, restores after leader failures%nseed %d, %d messages/s%n", seed, rate);
+        SplittableRandom random = new SplittableRandom(seed);
+        try (ProcessCluster cluster = own.cluster(environment)) {
+            start(cluster, folder);
+            RecordingWorkload load = new RecordingWorkload(cluster.endpoints(), rate, random.split());
+            List<Long> times;
+            try (load) {
+                times = killUnderLoad(cluster, load, random);
+            }
+            for (long time : times) {
+                Map<String, String> restoring = new HashMap<>(environment);
+                restoring.put("ARGOSY_RESTORE_FROM", url);
+                restoring.put("ARGOSY_RESTORE_TO", Instant.ofEpochMilli(time).toString());
+                restore(cluster, cluster.with(restoring));
+                check(load.history(), time, RestoredStateReader.read(cluster, awaitLeader(cluster)));
+                cluster.script("kill", "all");
+            }
+            String key = folder.resolve("backup.key").toString();
+            print(cluster.argosy("backup", "verify", "--from", url, "--key-file", key, "--read"));
+            return report(load, folder) ? 0 : 1;
+        }
+    }
+
+    private void start(ProcessCluster cluster, Path folder) {
+        cluster.argosy("backup", "keygen", folder.resolve("backup.key").toString());
+        cluster.start();
+        cluster.argosy("topic", "create", RecordingWorkload.TOPIC, "--queues", "4", "--timeout", "1m");
+        cluster.argosy("backup", "enable", "--timeout", "1m");
+        PollingWaiter.await("the backup is restorable", () -> backup(cluster).getState() == BackupInfo.State.ARCHIVING);
+        print("the backup is running");
+    }
+
+    /** Kills leaders and finally all replicas, and returns the times to restore: one from each third of the load. */
+    private List<Long> killUnderLoad(ProcessCluster cluster, RecordingWorkload load, SplittableRandom random) {
+        List<Double> fractions = new ArrayList<>();
+        for (int i = 0; i < RESTORES; i++) {
+            fractions.add((i + random.nextDouble()) / RESTORES);
+        }
+        Collections.shuffle(fractions, new Random(random.nextLong()));
+        PollingWaiter.await("a send succeeds", () -> load.hasSentAfter(0));
+        long firstMillis = System.currentTimeMillis();
+        while (kills < KILLS_MIN || System.currentTimeMillis() < firstMillis + 1_000L * seconds) {
+            PollingWaiter.pause(1_000 + random.nextInt(3_000));
+            int leader = awaitLeader(cluster);
+            cluster.kill(leader);
+            kills++;
+            print("killed the leader, replica " + leader);
+            long killedMillis = System.currentTimeMillis();
+            cluster.restart(leader);
+            PollingWaiter.await("replica " + leader + " is ready", () -> cluster.ready(leader));
+            PollingWaiter.await("a send succeeds", () -> load.hasSentAfter(killedMillis));
+        }
+        long lastMillis = System.currentTimeMillis();
+        PollingWaiter.await("the backup catches up", () -> backup(cluster).getArchivedMillis() > lastMillis);
+        cluster.script("kill", "all");
+        print("killed all replicas");
+        return fractions.stream()
+                .map(fraction -> firstMillis + (long) (fraction * (lastMillis - firstMillis)))
+                .toList();
+    }
+
+    private void restore(ProcessCluster cluster, ProcessCluster restoring) {
+        IntStream.rangeClosed(1, cluster.nodes()).forEach(cluster::wipe);
+        // The script waits for the client ports, which open only after the promotion.
+        CompletableFuture<String> started = CompletableFuture.supplyAsync(() -> restoring.script("restart", "all"));
+        try {
+            PollingWaiter.await("the replicas start", () -> started.isDone() || cluster.isAlive(1));
+            String admin = "127.0.0.1:" + (cluster.replicaPort(1) + 2);
+            print(cluster.argosy("backup", "promote", "--admin", admin, "--take-over", "--yes"));
+        } finally {
+            started.exceptionally(Throwable::toString).thenAccept(this::print).join();
+        }
+        cluster.argosy("topic", "describe", RecordingWorkload.TOPIC, "--timeout", "1m");
+    }
+
+    private void check(Collection<RecordedMessage> history, long timeMillis, RestoredState restored) {
+        RestoreChecker.Result result = RestoreChecker.check(history, timeMillis, restored);
+        print("restored to " + Instant.ofEpochMilli(timeMillis) + ": "
+                + result.violations().size() + " violations; checked " + result.checked());
+        result.violations().stream()
+                .limit(EXAMPLES_MAX)
+                .forEach(violation ->
+                        print(violation.kind() + ": message " + violation.id() + " " + violation.detail()));
+        result.violations().forEach(violation -> violations.merge(violation.kind(), 1L, Long::sum));
+        untested.removeAll(result.checked().keySet());
+    }
+
+    private static int awaitLeader(ProcessCluster cluster) {
+        int[] leader = new int[1];
+        PollingWaiter.await("a leader is elected", () -> {
+            leader[0] = IntStream.rangeClosed(1, cluster.nodes())
+                    .filter(replica -> cluster.leads(replica) && cluster.ready(replica))
+                    .findFirst()
+                    .orElse(0);
+            return leader[0] != 0;
+        });
+        return leader[0];
+    }
+
+    private static BackupInfo backup(ProcessCluster cluster) {
+        try (ReplicaAdminConnections admin = new ReplicaAdminConnections()) {
+            return admin.of(cluster, awaitLeader(cluster))
+                    .describeReplica(DescribeReplicaRequest.getDefaultInstance())
+                    .getBackup();
+        }
+    }
+
+    private void print(String text) {
+        out.printf(Locale.ROOT, "%4d s  %s%n", elapsedSeconds(), text.strip().replace("\n", "\n        "));
+    }
+
+    private long elapsedSeconds() {
+        return (System.currentTimeMillis() - beganMillis) / 1000;
+    }
+
+    /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
+    private boolean report(RecordingWorkload load, Path folder) throws IOException {
+        long sent = load.history().size();
+        long now = System.currentTimeMillis();
+        long stored = load.history().stream()
+                .filter(message -> message.send.succeededBy(now))
+                .count();
+        out.printf(
+                Locale.ROOT,
+                "%n%,d messages sent, %,d acknowledged, %,d failed requests; violations: %s%n",
+                sent,
+                stored,
+                load.failedRequests(),
+                violations.isEmpty() ? "none" : violations);
+        if (!untested.isEmpty()) {
+            out.println("no restore tested " + untested + "; use a higher --rate");
+        }
+        boolean passed = violations.isEmpty() && untested.isEmpty();
+        out.println(passed ? "PASSED" : "FAILED");
+        ObjectMapper mapper = new ObjectMapper();
+        ObjectNode result = mapper.createObjectNode().put("scenario", "S16").put("seed", seed);
+        result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", kills);
+        result.putPOJO("anomalies", violations);
+        result.putObject("faults").put("KILL", kills).put("RESTORE", RESTORES);
+        result.putObject("totals")
+                .put("sent", sent)
+                .put("stored", stored)
+                .put("again", 0)
+                .put("unknown", sent - stored);
+        mapper.writerWithDefaultPrettyPrinter()
+                .writeValue(folder.resolve("result.json").toFile(), result);
+        return passed;
+    }
+}

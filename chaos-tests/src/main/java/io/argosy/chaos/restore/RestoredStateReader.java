@@ -1,0 +1,123 @@
+package io.argosy.chaos.restore;
+
+import static io.argosy.chaos.restore.RecordingWorkload.GROUP;
+import static io.argosy.chaos.restore.RecordingWorkload.TOPIC;
+import static io.argosy.chaos.restore.RecordingWorkload.idOf;
+
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.ReplicaAdminConnections;
+import io.argosy.chaos.RocketMqClientFactory;
+import io.argosy.chaos.restore.RestoredState.QueuedMessage;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.proto.v1.ListGroupsRequest;
+import io.argosy.proto.v1.ListTimersRequest;
+import io.argosy.proto.v1.ListTransactionsRequest;
+import io.argosy.proto.v1.TimerInfo;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
+import org.apache.rocketmq.client.apis.message.MessageView;
+
+/** Reads the queues and waiting messages of a restored broker group, and consumes the rest of its consumer group. */
+final class RestoredStateReader {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private RestoredStateReader() {}
+
+    static RestoredState read(ProcessCluster cluster, int leader) throws ClientException, IOException {
+        List<Long> waiting = waiting(cluster, leader);
+        try (ArgosyClient client =
+                ArgosyClient.builder().endpoints(cluster.endpoints()).build()) {
+            return new RestoredState(queued(client), waiting, consumeRest(cluster, leader));
+        }
+    }
+
+    private static List<Long> waiting(ProcessCluster cluster, int leader) {
+        try (ReplicaAdminConnections admin = new ReplicaAdminConnections()) {
+            List<TimerInfo> timers = new ArrayList<>();
+            long soonMillis = System.currentTimeMillis() + TIMEOUT.toMillis();
+            // The checker reports a due message that is still waiting after the timeout.
+            boolean unused = PollingWaiter.waitUntil(TIMEOUT, () -> {
+                timers.clear();
+                timers.addAll(admin.of(cluster, leader)
+                        .listTimers(ListTimersRequest.getDefaultInstance())
+                        .getTimersList());
+                return timers.stream().allMatch(timer -> timer.getDueMillis() > soonMillis);
+            });
+            List<Long> ids = new ArrayList<>();
+            timers.forEach(timer -> ids.add(idOf(timer.getKeysList())));
+            admin.of(cluster, leader)
+                    .listTransactions(ListTransactionsRequest.getDefaultInstance())
+                    .getTransactionsList()
+                    .forEach(transaction -> ids.add(idOf(transaction.getKeysList())));
+            return ids;
+        }
+    }
+
+    private static List<QueuedMessage> queued(ArgosyClient client) {
+        List<QueuedMessage> messages = new ArrayList<>();
+        try (PullConsumer reader = client.pullConsumer("chaos-checker").build()) {
+            for (QueueRef queue : client.queues(TOPIC)) {
+                long end = reader.endOffset(queue);
+                reader.assign(queue, 0);
+                while (reader.position(queue) < end) {
+                    List<ReceivedMessage> batch = reader.poll(TIMEOUT);
+                    if (batch.isEmpty()) {
+                        throw new IllegalStateException(
+                                queue + " ends at " + end + ", but cannot be read beyond " + reader.position(queue));
+                    }
+                    batch.forEach(message -> messages.add(new QueuedMessage(
+                            idOf(message.keys()),
+                            queue.queueId(),
+                            message.queueOffset(),
+                            ByteBuffer.wrap(message.body()))));
+                }
+                reader.unassign(queue);
+            }
+        }
+        return messages;
+    }
+
+    /** Consumes until the consumer group has no lag. The checker reports the messages that are missing after the timeout. */
+    private static Set<Long> consumeRest(ProcessCluster cluster, int leader) throws ClientException, IOException {
+        Set<Long> delivered = new HashSet<>();
+        try (SimpleConsumer consumer = new RocketMqClientFactory(cluster.endpoints(), false)
+                .simpleConsumer(GROUP, TOPIC, Duration.ofSeconds(1))) {
+            boolean unused = PollingWaiter.waitUntil(TIMEOUT, () -> {
+                List<MessageView> batch;
+                do {
+                    batch = consumer.receive(32, TIMEOUT);
+                    batch.forEach(view -> delivered.add(idOf(view.getKeys())));
+                    batch.stream().map(consumer::ackAsync).toList().forEach(CompletableFuture::join);
+                } while (!batch.isEmpty());
+                return hasNoLag(cluster, leader);
+            });
+        }
+        return delivered;
+    }
+
+    private static boolean hasNoLag(ProcessCluster cluster, int leader) {
+        try (ReplicaAdminConnections admin = new ReplicaAdminConnections()) {
+            return admin
+                    .of(cluster, leader)
+                    .listGroups(ListGroupsRequest.newBuilder().setFigures(true).build())
+                    .getFiguresList()
+                    .stream()
+                    .anyMatch(group -> group.getName().equals(GROUP)
+                            && group.getTopicsList().contains(TOPIC)
+                            && group.getLag() == 0);
+        }
+    }
+}

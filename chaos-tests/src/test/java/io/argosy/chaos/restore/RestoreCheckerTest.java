@@ -1,0 +1,187 @@
+package io.argosy.chaos.restore;
+
+import static io.argosy.chaos.history.GuaranteeViolation.ABORTED;
+import static io.argosy.chaos.history.GuaranteeViolation.AFTER_ACK;
+import static io.argosy.chaos.history.GuaranteeViolation.CORRUPT;
+import static io.argosy.chaos.history.GuaranteeViolation.GAP;
+import static io.argosy.chaos.history.GuaranteeViolation.LOST;
+import static io.argosy.chaos.history.GuaranteeViolation.MOVED;
+import static io.argosy.chaos.history.GuaranteeViolation.PHANTOM;
+import static io.argosy.chaos.history.GuaranteeViolation.TWICE;
+import static io.argosy.chaos.history.GuaranteeViolation.UNDELIVERED;
+import static io.argosy.chaos.history.GuaranteeViolation.VANISHED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.chaos.history.GuaranteeViolation;
+import io.argosy.chaos.restore.RecordedMessage.Kind;
+import io.argosy.chaos.restore.RecordedMessage.Request;
+import io.argosy.chaos.restore.RestoreChecker.Fact;
+import io.argosy.chaos.restore.RestoredState.QueuedMessage;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class RestoreCheckerTest {
+
+    private static final long ID = 7;
+    private static final long TIME = 100;
+
+    private static final RestoredState ABSENT = new RestoredState(List.of(), List.of(), Set.of());
+    private static final RestoredState WAITING = new RestoredState(List.of(), List.of(ID), Set.of());
+    private static final RestoredState QUEUED = delivered(at(0, 0));
+    private static final RestoredState CONSUMED = new RestoredState(List.of(at(0, 0)), List.of(), Set.of());
+
+    /** When a request took place, relative to the restored time. */
+    enum Timing {
+        NEVER,
+        BEFORE,
+        IN_FLIGHT,
+        FAILED,
+        AFTER;
+
+        void applyTo(Request request) {
+            if (this != NEVER) {
+                request.began(this == AFTER ? TIME + 1 : TIME);
+            }
+            if (this != NEVER && this != FAILED) {
+                request.succeeded(this == BEFORE ? TIME : TIME + 1);
+            }
+        }
+    }
+
+    /** The last three columns are the violations if the message is absent, waiting or in a queue. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            NORMAL       | BEFORE    | NEVER     | LOST | LOST    |
+            NORMAL       | IN_FLIGHT | NEVER     |      | LOST    |
+            NORMAL       | FAILED    | NEVER     |      | LOST    |
+            NORMAL       | AFTER     | NEVER     |      | PHANTOM | PHANTOM
+            DUE_SOON     | BEFORE    | NEVER     | LOST | LOST    |
+            DUE_TOMORROW | BEFORE    | NEVER     | LOST |         | EARLY
+            DUE_TOMORROW | BEFORE    | AFTER     | LOST |         | EARLY
+            DUE_TOMORROW | BEFORE    | IN_FLIGHT |      |         | ABORTED
+            DUE_TOMORROW | BEFORE    | BEFORE    |      | LOST    | ABORTED
+            DUE_TOMORROW | AFTER     | AFTER     |      | PHANTOM | PHANTOM
+            COMMITTED    | IN_FLIGHT | AFTER     |      |         | BEFORE_COMMIT
+            COMMITTED    | BEFORE    | AFTER     | LOST |         | BEFORE_COMMIT
+            COMMITTED    | BEFORE    | FAILED    | LOST |         |
+            COMMITTED    | BEFORE    | BEFORE    | LOST | LOST    |
+            ROLLED_BACK  | BEFORE    | AFTER     | LOST |         | BEFORE_COMMIT
+            ROLLED_BACK  | BEFORE    | IN_FLIGHT |      |         | ABORTED
+            ROLLED_BACK  | BEFORE    | BEFORE    |      | LOST    | ABORTED
+            """)
+    void aMessageMustBeWhereTheHistoryAllows(
+            Kind kind,
+            Timing send,
+            Timing resolution,
+            GuaranteeViolation ifAbsent,
+            GuaranteeViolation ifWaiting,
+            GuaranteeViolation ifQueued) {
+        RecordedMessage message = sent(kind, send);
+        resolution.applyTo(message.resolution);
+
+        assertThat(violations(message, ABSENT)).isEqualTo(listOf(ifAbsent));
+        assertThat(violations(message, WAITING)).isEqualTo(listOf(ifWaiting));
+        assertThat(violations(message, QUEUED)).isEqualTo(listOf(ifQueued));
+    }
+
+    @Test
+    void aDeliveryProvesASendWhoseResponseWasLost() {
+        RecordedMessage message = sent(Kind.NORMAL, Timing.FAILED);
+        message.sawOffset(0, TIME);
+
+        assertThat(violations(message, ABSENT)).containsExactly(LOST);
+    }
+
+    @Test
+    void aDeliveryDoesNotExcuseARolledBackMessage() {
+        RecordedMessage message = sent(Kind.ROLLED_BACK, Timing.BEFORE);
+        Timing.BEFORE.applyTo(message.resolution);
+        message.sawOffset(0, TIME);
+
+        assertThat(violations(message, QUEUED)).containsExactly(ABORTED);
+    }
+
+    @Test
+    void onlyAnOffsetFromBeforeTheTimeMustBeKept() {
+        RecordedMessage before = sent(Kind.DUE_SOON, Timing.BEFORE);
+        before.sawOffset(5, TIME);
+        RecordedMessage after = sent(Kind.DUE_SOON, Timing.BEFORE);
+        after.sawOffset(5, TIME + 1);
+
+        assertThat(violations(before, QUEUED)).containsExactly(MOVED);
+        assertThat(violations(after, QUEUED)).isEmpty();
+    }
+
+    @Test
+    void consumerProgressMustBeThatOfTheTime() {
+        assertThat(violations(acknowledged(Timing.BEFORE), QUEUED)).containsExactly(AFTER_ACK);
+        assertThat(violations(acknowledged(Timing.BEFORE), CONSUMED)).isEmpty();
+        assertThat(violations(acknowledged(Timing.AFTER), QUEUED)).isEmpty();
+        assertThat(violations(acknowledged(Timing.AFTER), CONSUMED)).containsExactly(UNDELIVERED);
+        assertThat(violations(acknowledged(Timing.IN_FLIGHT), QUEUED)).isEmpty();
+        assertThat(violations(acknowledged(Timing.IN_FLIGHT), CONSUMED)).isEmpty();
+    }
+
+    @Test
+    void damagedQueuesAreReported() {
+        RecordedMessage message = sent(Kind.NORMAL, Timing.IN_FLIGHT);
+        var otherBody = new QueuedMessage(ID, 0, 0, ByteBuffer.wrap(RecordedMessage.body(ID + 1)));
+
+        assertThat(violations(message, delivered(otherBody))).containsExactly(CORRUPT);
+        assertThat(violations(message, delivered(at(0, 1)))).containsExactly(GAP);
+        assertThat(violations(message, delivered(at(0, 0), at(1, 0)))).containsExactly(TWICE);
+        assertThat(violations(message, delivered())).containsExactly(VANISHED);
+    }
+
+    @Test
+    void aMessageThatNobodySentIsReported() {
+        assertThat(RestoreChecker.check(List.of(), TIME, QUEUED).violations())
+                .extracting(RestoreChecker.Violation::kind)
+                .containsExactly(PHANTOM);
+    }
+
+    @Test
+    void onlyFactsThatTheHistoryDeterminesCountAsChecked() {
+        assertThat(RestoreChecker.check(List.of(acknowledged(Timing.BEFORE)), TIME, CONSUMED)
+                        .checked())
+                .isEqualTo(Map.of(Fact.QUEUED, 1L, Fact.CONSUMED, 1L));
+        assertThat(RestoreChecker.check(List.of(sent(Kind.NORMAL, Timing.FAILED)), TIME, ABSENT)
+                        .checked())
+                .isEmpty();
+    }
+
+    private static RecordedMessage sent(Kind kind, Timing send) {
+        RecordedMessage message = new RecordedMessage(ID, kind);
+        send.applyTo(message.send);
+        return message;
+    }
+
+    private static RecordedMessage acknowledged(Timing ack) {
+        RecordedMessage message = sent(Kind.NORMAL, Timing.BEFORE);
+        ack.applyTo(message.ack);
+        return message;
+    }
+
+    private static QueuedMessage at(int queueId, long offset) {
+        return new QueuedMessage(ID, queueId, offset, ByteBuffer.wrap(RecordedMessage.body(ID)));
+    }
+
+    private static RestoredState delivered(QueuedMessage... queued) {
+        return new RestoredState(List.of(queued), List.of(), Set.of(ID));
+    }
+
+    private static List<GuaranteeViolation> violations(RecordedMessage message, RestoredState restored) {
+        return RestoreChecker.check(List.of(message), TIME, restored).violations().stream()
+                .map(RestoreChecker.Violation::kind)
+                .toList();
+    }
+
+    private static List<GuaranteeViolation> listOf(GuaranteeViolation violation) {
+        return violation == null ? List.of() : List.of(violation);
+    }
+}
