@@ -15,6 +15,7 @@ public final class BenchMain {
         System.exit(new CommandLine(new BenchCommand())
                 .addSubcommand(new BenchPlanCommand())
                 .addSubcommand(new CompareCommand())
+                .addSubcommand(new BackupBenchmarkCommand())
                 .addSubcommand(new LoadWorkerCommand())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .execute(args));

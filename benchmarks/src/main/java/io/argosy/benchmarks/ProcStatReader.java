@@ -69,10 +69,19 @@ final class ProcStatReader {
 
     /** Returns the resident memory of a process in MiB, or empty if it has exited. */
     OptionalDouble residentMebibytes(long pid) {
+        return mebibytes(pid, "VmRSS:");
+    }
+
+    /** Returns the highest resident memory that a process has had in MiB, or empty if it has exited. */
+    OptionalDouble peakResidentMebibytes(long pid) {
+        return mebibytes(pid, "VmHWM:");
+    }
+
+    private OptionalDouble mebibytes(long pid, String field) {
         try {
             return Files.readString(proc.resolve(Long.toString(pid)).resolve("status"))
                     .lines()
-                    .filter(line -> line.startsWith("VmRSS:"))
+                    .filter(line -> line.startsWith(field))
                     .mapToDouble(line -> Double.parseDouble(line.replaceAll("[^0-9]", "")) / 1024)
                     .findFirst();
         } catch (IOException gone) {

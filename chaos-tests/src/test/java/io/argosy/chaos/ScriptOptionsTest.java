@@ -30,6 +30,7 @@ class ScriptOptionsTest {
             catchup.sh --mob 1            | unknown option --mob
             loads.sh --minutes 0          | --minutes takes a number from 1 to 1000, not '0'
             quickstart.sh --messages 0    | --messages takes a number from 1 to 999999999, not '0'
+            bench-backup.sh --parts x     | --parts takes latency, memory, replay and promotion, not 'x'
             bench.sh --runs               | --runs needs a number from 1 to 1000000
             """)
     void aWrongOptionEndsWithTwoAndOneLine(String call, String line) throws Exception {
@@ -45,7 +46,7 @@ class ScriptOptionsTest {
 
     /** These scripts wipe their folder first. */
     @ParameterizedTest
-    @ValueSource(strings = {"chaos.sh", "catchup.sh", "loads.sh"})
+    @ValueSource(strings = {"chaos.sh", "catchup.sh", "loads.sh", "bench-backup.sh"})
     void aClusterThatNoSuchRunMadeIsNotTouched(String script, @TempDir Path folder) throws Exception {
         Path cluster = Files.writeString(folder.resolve("cluster.env"), "nodes=3\n");
         Process process = new ProcessBuilder("bash", "../scripts/" + script, "--dir", folder.toString())

@@ -1,0 +1,275 @@
+package io.argosy.benchmarks;
+
+import static io.argosy.benchmarks.BackupBenchmarkCluster.REPLICAS;
+import static io.argosy.benchmarks.BackupBenchmarkCluster.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToDoubleFunction;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Measures the cost of the continuous backup, the replay and the promotion of a standby. Each part starts its own
+ * cluster, and prints every round and a summary. docs/reference/benchmarks.md describes the method.
+ */
+final class BackupBenchmark {
+
+    /** A small log, so that the replicas' data fits on one disk and retention runs during every round. */
+    private static final String LOG_SIZE = "1GiB";
+
+    private static final double WARM_UP_SECONDS = 60;
+    private static final double LEAD_IN_SECONDS = 2;
+    private static final double ROUND_SECONDS = 8;
+    private static final double SAMPLE_SECONDS = 0.2;
+
+    /** The size of the larger backup in the parts that compare memory; the smaller backup is a tenth of it. */
+    private static final double BACKUP_BYTES = 5e9;
+
+    /** A log that fills the smaller backup, because enabling the backup uploads the whole log. */
+    private static final String MEMORY_LOG_SIZE = "512MiB";
+
+    private static final double MEMORY_BASELINE_SECONDS = 45;
+    private static final double STANDBY_FOLLOW_SECONDS = 15;
+
+    /** The highest lag at which a standby counts as current. */
+    private static final int STANDBY_LAG_SECONDS_MAX = 5;
+
+    private final BackupBenchmarkCluster.Setup setup;
+    private final double megabytesPerSecond;
+    private final int rounds;
+    private final double scale;
+
+    /** @param scale the factor by which durations and data sizes are multiplied */
+    BackupBenchmark(BackupBenchmarkCluster.Setup setup, double megabytesPerSecond, int rounds, double scale) {
+        this.setup = setup;
+        this.megabytesPerSecond = megabytesPerSecond;
+        this.rounds = rounds;
+        this.scale = scale;
+    }
+
+    private record LatencyRound(double p99Millis, double leaderCores, double megabytesPerSecond) {}
+
+    /** Measures send latency with and without the backup in alternating rounds, and the recovery point. */
+    void latency() throws Exception {
+        List<LatencyRound> with = new ArrayList<>();
+        List<LatencyRound> without = new ArrayList<>();
+        Histogram lagMillis = new Histogram(3);
+        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE)) {
+            cluster.enableBackup();
+            try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
+                DeadlineSleeper.seconds(WARM_UP_SECONDS * scale);
+                for (int round = 1; round <= rounds; round++) {
+                    if (round > 1) {
+                        cluster.deleteBackup();
+                        cluster.enableBackup();
+                    }
+                    with.add(latencyRound("round " + round + " with backup", cluster, load, lagMillis));
+                    cluster.disableBackup();
+                    without.add(latencyRound("round " + round + " without", cluster, load, new Histogram(3)));
+                }
+            }
+        }
+        MedianAndRange p99With = summarize("send p99 with backup, ms", with, LatencyRound::p99Millis);
+        MedianAndRange p99Without = summarize("send p99 without backup, ms", without, LatencyRound::p99Millis);
+        print("change of the median p99: %+.0f %%", 100 * (p99With.median() / p99Without.median() - 1));
+        ToDoubleFunction<LatencyRound> cost = round -> 1000 * round.leaderCores / round.megabytesPerSecond;
+        summarize("leader CPU seconds per GB with backup", with, cost);
+        summarize("leader CPU seconds per GB without backup", without, cost);
+        print(
+                "recovery point: p99 %.2f s, maximum %.2f s, %d samples",
+                lagMillis.getValueAtPercentile(99) / 1e3, lagMillis.getMaxValue() / 1e3, lagMillis.getTotalCount());
+    }
+
+    /** The lag is sampled without a backup too, so that both kinds of rounds pay for the metrics requests. */
+    private LatencyRound latencyRound(
+            String name, BackupBenchmarkCluster cluster, BackupBenchmarkLoad load, Histogram lagMillis)
+            throws Exception {
+        DeadlineSleeper.seconds(LEAD_IN_SECONDS * scale);
+        ResourceUsageMeter.OpenInterval interval = cluster.meter().begin();
+        long before = load.acknowledged();
+        load.takeLatencies();
+        long startNanos = System.nanoTime();
+        while (secondsSince(startNanos) < ROUND_SECONDS * scale) {
+            lagMillis.recordValue(Math.round(1000 * cluster.leaderMetric("argosy_backup_lag_seconds")));
+            DeadlineSleeper.seconds(SAMPLE_SECONDS);
+        }
+        Histogram nanos = load.takeLatencies();
+        IntervalMeasurements used = interval.end(load.acknowledged() - before, 0);
+        LatencyRound round = new LatencyRound(
+                nanos.getValueAtPercentile(99) / 1e6,
+                used.servers().getOrDefault(cluster.leaderName(), 0.0) / used.seconds(),
+                used.rate() * BackupBenchmarkLoad.BODY_BYTES / 1e6);
+        print(
+                "%-20s p50 %5.1f ms, p99 %6.1f ms, %.1f MB/s, cores: leader %.2f, all %.2f, other load %.0f %%",
+                name,
+                nanos.getValueAtPercentile(50) / 1e6,
+                round.p99Millis,
+                round.megabytesPerSecond,
+                round.leaderCores,
+                (used.serversTotal() + used.client()) / used.seconds(),
+                100 * used.othersShare());
+        return round;
+    }
+
+    /** Measures the leader's peak memory without a backup, and then while the backup grows tenfold. */
+    void memory() throws Exception {
+        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, MEMORY_LOG_SIZE);
+                BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
+            DeadlineSleeper.seconds(MEMORY_BASELINE_SECONDS * scale);
+            double without = cluster.leaderPeakMebibytes();
+            print("leader's peak memory without backup: %.0f MiB", without);
+            cluster.enableBackup();
+            for (int tenths = 1; tenths <= 10; tenths++) {
+                double bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * scale * tenths / 10);
+                double peak = cluster.leaderPeakMebibytes();
+                print("with %.2f GB in the backup: %.0f MiB (%+.0f MiB)", bytes / 1e9, peak, peak - without);
+            }
+        }
+    }
+
+    /** Writes a backup, and measures the rate and the peak memory with which three replicas replay it at once. */
+    void replay() throws Exception {
+        List<ReplicaReplay> replays = new ArrayList<>();
+        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE)) {
+            cluster.enableBackup();
+            double bytes;
+            try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
+                bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * scale);
+            }
+            cluster.killPrimary();
+            print("the backup has %.2f GB", bytes / 1e9);
+            for (int round = 1; round <= rounds; round++) {
+                replays.addAll(replayRound(round, cluster, bytes));
+                cluster.deleteStandby();
+            }
+        }
+        summarize("replay per replica, MB/s", replays, ReplicaReplay::megabytesPerSecond);
+        summarize("peak memory after a tenth of the replay, MiB", replays, ReplicaReplay::tenthMebibytes);
+        summarize("peak memory after the whole replay, MiB", replays, ReplicaReplay::endMebibytes);
+    }
+
+    private record ReplicaReplay(double megabytesPerSecond, double tenthMebibytes, double endMebibytes) {}
+
+    private List<ReplicaReplay> replayRound(int round, BackupBenchmarkCluster cluster, double bytes) throws Exception {
+        Map<Integer, Double> tenthMebibytes = new HashMap<>();
+        Map<Integer, ReplicaReplay> finished = new HashMap<>();
+        long startNanos = System.nanoTime();
+        cluster.startStandby(LOG_SIZE);
+        await("the replay", () -> {
+            for (int replica = 1; replica <= REPLICAS; replica++) {
+                int percent = cluster.standbyProgress(replica)
+                        .map(ReplayProgress::percent)
+                        .orElse(0);
+                if (percent < 10 || finished.containsKey(replica)) {
+                    continue;
+                }
+                double peak = cluster.standbyPeakMebibytes(replica);
+                double tenth = tenthMebibytes.computeIfAbsent(replica, any -> peak);
+                if (percent == 100) {
+                    double seconds = secondsSince(startNanos);
+                    finished.put(replica, new ReplicaReplay(bytes / 1e6 / seconds, tenth, peak));
+                    print(
+                            "round %d replica %d: %.1f s, %.0f MB/s, peak memory %.0f MiB at 10 %%, %.0f MiB at the end",
+                            round, replica, seconds, bytes / 1e6 / seconds, tenth, peak);
+                }
+            }
+            return finished.size() == REPLICAS;
+        });
+        return List.copyOf(finished.values());
+    }
+
+    private record Failover(double lostSeconds, double commandSeconds, double firstSendSeconds) {}
+
+    /** Kills a loaded primary, and measures the promotion of the standby that followed it. */
+    void promotion() throws Exception {
+        List<Failover> failovers = new ArrayList<>();
+        for (int round = 1; round <= rounds; round++) {
+            Failover failover = failover();
+            failovers.add(failover);
+            print(
+                    "round %d: command %.1f s, first send %.1f s, lost %.1f s",
+                    round, failover.commandSeconds, failover.firstSendSeconds, failover.lostSeconds);
+        }
+        summarize("promote command, s", failovers, Failover::commandSeconds);
+        summarize("from its start to the first acknowledged send, s", failovers, Failover::firstSendSeconds);
+        summarize("from the last restored entry to the kill, s", failovers, Failover::lostSeconds);
+    }
+
+    private Failover failover() throws Exception {
+        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE)) {
+            cluster.enableBackup();
+            cluster.startStandby(LOG_SIZE);
+            await("the standby", () -> isStandbyWithin(cluster, Integer.MAX_VALUE));
+            try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
+                DeadlineSleeper.seconds(STANDBY_FOLLOW_SECONDS * scale);
+                await("the standby to catch up", () -> isStandbyWithin(cluster, STANDBY_LAG_SECONDS_MAX));
+                cluster.killPrimary();
+                Instant killed = Instant.now();
+                load.stop();
+
+                long startNanos = System.nanoTime();
+                String json = cluster.promoteStandby();
+                double commandSeconds = secondsSince(startNanos);
+                sendOneMessage(cluster);
+                double firstSendSeconds = secondsSince(startNanos);
+                Instant restoredTo = Instant.parse(
+                        new ObjectMapper().readTree(json).findPath("restoredTo").asText());
+                return new Failover(
+                        Duration.between(restoredTo, killed).toMillis() / 1e3, commandSeconds, firstSendSeconds);
+            }
+        }
+    }
+
+    private static void sendOneMessage(BackupBenchmarkCluster cluster) throws Exception {
+        try (Driver driver = cluster.openDriver();
+                Driver.Sender sender = driver.sender()) {
+            sender.sendAndWait(BackupBenchmarkLoad.TOPIC, new byte[BackupBenchmarkLoad.BODY_BYTES]);
+        }
+    }
+
+    private static boolean isStandbyWithin(BackupBenchmarkCluster cluster, int lagSeconds) throws Exception {
+        for (int replica = 1; replica <= REPLICAS; replica++) {
+            Optional<ReplayProgress> progress = cluster.standbyProgress(replica).filter(ReplayProgress::isFollowing);
+            if (progress.isEmpty() || progress.get().lagSeconds() > lagSeconds) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns the size of the backup once it has reached the given size. */
+    private static double awaitBackupSize(BackupBenchmarkCluster cluster, BackupBenchmarkLoad load, double bytes)
+            throws Exception {
+        double size = cluster.leaderMetric("argosy_backup_size_bytes");
+        while (size < bytes) {
+            double before = size;
+            await("the backup to grow", () -> cluster.leaderMetric("argosy_backup_size_bytes") > before);
+            DeadlineSleeper.seconds(SAMPLE_SECONDS);
+            size = cluster.leaderMetric("argosy_backup_size_bytes");
+        }
+        load.acknowledged();
+        return size;
+    }
+
+    private static <T> MedianAndRange summarize(String name, List<T> rounds, ToDoubleFunction<T> figure) {
+        MedianAndRange values =
+                MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
+        print("%s: median %.1f, range %.1f to %.1f", name, values.median(), values.min(), values.max());
+        return values;
+    }
+
+    private static double secondsSince(long startNanos) {
+        return (System.nanoTime() - startNanos) / 1e9;
+    }
+
+    private static void print(String format, Object... arguments) {
+        System.out.printf(Locale.ROOT, "    " + format + "%n", arguments);
+    }
+}

@@ -1,0 +1,60 @@
+package io.argosy.benchmarks;
+
+import java.io.IOException;
+import java.util.List;
+import org.HdrHistogram.Histogram;
+
+/** The load of the backup benchmark: one producer that sends random 1 KiB bodies at a fixed rate until it is closed. */
+final class BackupBenchmarkLoad implements AutoCloseable {
+
+    static final String TOPIC = "backup-benchmark";
+    static final int BODY_BYTES = 1024;
+
+    private static final int QUEUES = 4;
+
+    private final LoadStatistics statistics = new LoadStatistics();
+    private final Driver driver;
+    private final Driver.Sender sender;
+    private final LoadGenerator generator;
+
+    BackupBenchmarkLoad(BackupBenchmarkCluster cluster, double megabytesPerSecond) throws Exception {
+        driver = cluster.openDriver();
+        driver.createTopic(TOPIC, QUEUES);
+        sender = driver.sender();
+        generator = LoadGenerator.start(
+                LoadGenerator.LoadProfile.paced(
+                        new SendTargetSelector(List.of(TOPIC), QUEUES, false),
+                        BODY_BYTES,
+                        megabytesPerSecond * 1e6 / BODY_BYTES),
+                List.of(sender),
+                statistics);
+    }
+
+    /** Returns the number of acknowledged messages. Fails if a send has failed, because it would have no latency. */
+    long acknowledged() throws IOException {
+        if (statistics.firstFailure().isPresent()) {
+            throw new IOException(
+                    statistics.failedCount() + " sends have failed",
+                    statistics.firstFailure().get());
+        }
+        return statistics.doneCount();
+    }
+
+    /** Returns the latencies since the last call, in nanoseconds. */
+    Histogram takeLatencies() {
+        return statistics.takeLatencies().copy();
+    }
+
+    /** Stops sending, and leaves the messages in flight to the producer. */
+    void stop() {
+        generator.stop();
+    }
+
+    @Override
+    public void close() throws IOException {
+        stop();
+        try (driver) {
+            sender.close();
+        }
+    }
+}

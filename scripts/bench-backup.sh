@@ -1,0 +1,93 @@
+#!/usr/bin/env bash
+# Measures the continuous backup, the replay and the promotion of a standby, on dedicated clusters of three replicas.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
+set -euo pipefail
+. "$(dirname "$0")/own-cluster.sh"
+
+usage() {
+  cat <<'EOF'
+Usage: scripts/bench-backup.sh [--parts PART,...] [--rate MB] [--rounds N] [--time-percent N] [--dir DIR]
+                               [--backup-dir DIR] [--base-port PORT]
+
+Measures an encrypted backup to a directory under a steady load, and prints every round and the medians. Each part takes
+up to four minutes on two cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
+
+  --parts P,...      run only these parts (default: all)
+                       latency    p99 of sends with and without the backup, and the recovery point
+                       memory     the leader's memory without the backup, and while the backup grows tenfold
+                       replay     the rate and the memory of three replicas that replay a backup
+                       promotion  the take-over by a standby after the primary was killed
+  --rate MB          load in MB/s (default 50)
+  --rounds N         rounds per part (default 5 for latency, 3 for replay and promotion; memory has one)
+  --time-percent N   reduce all durations and data sizes to N percent to try the command out
+  --dir DIR          data, logs and results.txt (default ./data/bench-backup)
+  --backup-dir DIR   existing directory below which the backup is written, for example on another disk (default: --dir)
+  --base-port PORT   first of the 70 ports that the servers use (default 24700)
+
+Exit codes: 1 if a send failed, the leader changed or the backup had a gap, 2 for an invalid option.
+EOF
+}
+
+dir=$PWD/data/bench-backup backup_parent='' base_port=24700 parts=latency,memory,replay,promotion options=()
+while [ $# -gt 0 ]; do
+  case $1 in
+    --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
+    --backup-dir) need "$1" "a directory" "${2:-}"; backup_parent=$(absolute "$2"); shift 2 ;;
+    --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
+    --parts) need "$1" "names with commas" "${2:-}"; parts=$2; shift 2 ;;
+    --rate | --rounds) need_number "$1" 1 1000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
+    --time-percent) need_number "$1" 1 100 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
+    -h | --help) usage; exit 0 ;;
+    *) refuse "unknown option $1" ;;
+  esac
+done
+for part in ${parts//,/ }; do
+  case $part in
+    latency | memory | replay | promotion) ;;
+    *) refuse "--parts takes latency, memory, replay and promotion, not '$part'" ;;
+  esac
+done
+[ -z "$backup_parent" ] || [ -d "$backup_parent" ] || refuse "--backup-dir: there is no directory $backup_parent"
+require_own_folder "$dir"
+
+. scripts/toolchain.sh
+ensure_toolchain
+. scripts/build.sh
+build_argosy
+
+mkdir -p "$dir"
+echo "made by $ARGOSY_CALLER, which deletes its clusters" >"$dir/own-cluster"
+if [ -e "$dir/lock" ] && kill -0 "$(cat "$dir/lock")" 2>/dev/null; then
+  echo "another benchmark (process $(cat "$dir/lock")) is using $dir" >&2
+  exit 1
+fi
+echo $$ >"$dir/lock"
+
+process='' scratch=$(mktemp -d "${backup_parent:-$dir}/backup.XXXXXX")
+delete_clusters() {
+  wipe_cluster "$dir/primary"
+  rm -rf "$dir/primary" "$dir/standby" "$dir/backup.key"
+}
+at_end() {
+  trap '' INT TERM
+  # The process group includes the standby replicas, and any script that is starting a cluster.
+  [ -z "$process" ] || kill -KILL -- "-$process" 2>/dev/null || true
+  delete_clusters
+  rm -rf "$scratch" "$dir/lock"
+}
+trap at_end EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM
+# A run that was killed can have left servers running.
+delete_clusters
+
+commit=$(git rev-parse --short HEAD 2>/dev/null || echo unknown)
+[ -z "$(git status --porcelain --untracked-files=no -- . ':!*.md' 2>/dev/null)" ] || commit=$commit+
+echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: ${options[*]:-none}" | tee -a "$dir/results.txt"
+
+setsid "$(java_of_a_jdk)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData -cp "tools/cli/target/argosy-cli/lib/*" \
+  io.argosy.benchmarks.BenchMain backup --dir "$dir" --backup-dir "$scratch/store" --base-port "$base_port" \
+  --parts "$parts" "${options[@]}" > >(tee -a "$dir/results.txt") &
+process=$!
+# A signal interrupts this wait, but not a command in the foreground.
+wait "$process"
