@@ -148,6 +148,9 @@ final class Envelope {
                     master.derive("object", Arrays.copyOfRange(stored, SALT_POSITION, CRC_POSITION)), "AES");
             try {
                 aes = master.encrypts() ? Cipher.getInstance("AES/GCM/NoPadding") : null;
+                if (aes != null) {
+                    CipherWarmUp.before(stored.length);
+                }
             } catch (GeneralSecurityException e) {
                 throw new IllegalStateException("this JVM lacks AES-GCM", e);
             }
