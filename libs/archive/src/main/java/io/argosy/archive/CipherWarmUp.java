@@ -26,7 +26,7 @@ final class CipherWarmUp {
     private CipherWarmUp() {}
 
     /** Runs the warm-up if this is the first large object of the process. */
-    static void before(int objectBytes) throws GeneralSecurityException {
+    static void before(long objectBytes) throws GeneralSecurityException {
         if (objectBytes < OBJECT_BYTES_MIN || started.getAndSet(true)) {
             return;
         }

@@ -1,7 +1,6 @@
 package io.argosy.archive;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
@@ -48,7 +47,7 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     @Override
-    public boolean create(String key, byte[] content) throws IOException {
+    public boolean create(String key, ObjectContent content) throws IOException {
         Path file = pathOf(key);
         Path directory = pathOf(key.substring(0, key.lastIndexOf('/') + 1));
         Path incoming = root.resolve(INCOMING);
@@ -60,7 +59,7 @@ public final class DirectoryStore implements ObjectStore {
             try {
                 try (FileChannel channel =
                         FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                    LocalFiles.write(channel, 0, ByteBuffer.wrap(content));
+                    LocalFiles.write(channel, content);
                     channel.force(true);
                 }
                 if (!incomingCleaned.getAndSet(true)) {

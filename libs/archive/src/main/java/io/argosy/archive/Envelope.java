@@ -1,5 +1,6 @@
 package io.argosy.archive;
 
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -38,39 +39,26 @@ final class Envelope {
 
     /**
      * Returns the object for some content. The salt is derived from the object's key and the content's hash. Equal
-     * input therefore gives equal bytes, and different input never shares an AES key.
+     * input therefore gives equal bytes, and different input never shares an AES key. The content is
+     * encrypted while the result is read, so it must not change until the object is stored.
      */
-    static byte[] wrap(String key, List<ByteBuffer> content, Sha256 hash, ArchiveKeys.Key master) {
+    static ObjectContent wrap(String key, List<ByteBuffer> content, Sha256 hash, ArchiveKeys.Key master) {
         long contentBytes = content.stream().mapToLong(ByteBuffer::remaining).sum();
         if (storedBytes(contentBytes) > ObjectStore.OBJECT_BYTES_MAX) {
             throw new IllegalArgumentException("the object " + key + " would have " + contentBytes + " bytes");
         }
-        byte[] stored = new byte[(int) storedBytes(contentBytes)];
-        ByteBuffer.wrap(stored)
+        byte[] header = new byte[HEADER_BYTES];
+        ByteBuffer.wrap(header)
                 .putInt(MAGIC)
                 .putInt(VERSION)
                 .putInt((int) contentBytes)
                 .putLong(master.id)
                 .put(master.derive("salt " + key, hash.bytes()))
-                .putInt(crcOf(stored, CRC_POSITION));
-
-        BlockCipher cipher = new BlockCipher(key, stored, master);
-        byte[] block = new byte[(int) Math.min(BLOCK_BYTES, contentBytes)];
-        Iterator<ByteBuffer> parts = content.iterator();
-        ByteBuffer part = ByteBuffer.allocate(0);
-        for (int number = 0; number < blocks(contentBytes); number++) {
-            int length = lengthOf(number, contentBytes);
-            for (int filled = 0; filled < length; ) {
-                if (!part.hasRemaining()) {
-                    part = parts.next().duplicate();
-                }
-                int count = Math.min(part.remaining(), length - filled);
-                part.get(block, filled, count);
-                filled += count;
-            }
-            cipher.encrypt(number, block, length, stored);
-        }
-        return stored;
+                .putInt(crcOf(header, CRC_POSITION));
+        return new ObjectContent(
+                (int) storedBytes(contentBytes),
+                () -> new EncryptingStream(
+                        header, content, contentBytes, new BlockCipher(key, header, contentBytes, master)));
     }
 
     /** Checks an object and returns its content, which overwrites the start of the array. */
@@ -95,7 +83,7 @@ final class Envelope {
             throw wrongSize(key, stored.length, storedBytes(contentBytes));
         }
 
-        BlockCipher cipher = new BlockCipher(key, stored, keys.find(header.getLong(), key));
+        BlockCipher cipher = new BlockCipher(key, stored, contentBytes, keys.find(header.getLong(), key));
         byte[] block = new byte[Math.min(BLOCK_BYTES, contentBytes)];
         for (int number = 0; number < blocks(contentBytes); number++) {
             int length = lengthOf(number, contentBytes);
@@ -132,6 +120,62 @@ final class Envelope {
         return (int) crc.getValue();
     }
 
+    /** Returns the header and then the blocks of one object, with one block in memory. */
+    private static final class EncryptingStream extends InputStream {
+        private final Iterator<ByteBuffer> parts;
+        private final long contentBytes;
+        private final BlockCipher cipher;
+        private final byte[] block;
+        private final byte[] encrypted;
+
+        private ByteBuffer part = ByteBuffer.allocate(0);
+        private ByteBuffer unread;
+        private int nextBlock;
+
+        EncryptingStream(byte[] header, List<ByteBuffer> content, long contentBytes, BlockCipher cipher) {
+            this.parts = content.iterator();
+            this.contentBytes = contentBytes;
+            this.cipher = cipher;
+            this.block = new byte[lengthOf(0, contentBytes)];
+            this.encrypted = new byte[block.length + TAG_BYTES];
+            this.unread = ByteBuffer.wrap(header);
+        }
+
+        @Override
+        public int read() {
+            return fill() ? Byte.toUnsignedInt(unread.get()) : -1;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) {
+            if (length > 0 && !fill()) {
+                return -1;
+            }
+            int count = Math.min(length, unread.remaining());
+            unread.get(target, offset, count);
+            return count;
+        }
+
+        /** Encrypts the next block if the previous one has been read. Returns false at the end of the object. */
+        private boolean fill() {
+            if (unread.hasRemaining() || nextBlock == blocks(contentBytes)) {
+                return unread.hasRemaining();
+            }
+            int length = lengthOf(nextBlock, contentBytes);
+            for (int filled = 0; filled < length; ) {
+                if (!part.hasRemaining()) {
+                    part = parts.next().duplicate();
+                }
+                int count = Math.min(part.remaining(), length - filled);
+                part.get(block, filled, count);
+                filled += count;
+            }
+            cipher.encrypt(nextBlock++, block, length, encrypted);
+            unread = ByteBuffer.wrap(encrypted, 0, length + TAG_BYTES);
+            return true;
+        }
+    }
+
     /** Encrypts and decrypts the blocks of one object. */
     private static final class BlockCipher {
         /** The hash of the header and the object's key. */
@@ -141,31 +185,31 @@ final class Envelope {
         /** Null if the object is not encrypted. */
         private final @Nullable Cipher aes;
 
-        BlockCipher(String key, byte[] stored, ArchiveKeys.Key master) {
-            identity = Sha256.of(List.of(ByteBuffer.wrap(stored, 0, HEADER_BYTES), StandardCharsets.UTF_8.encode(key)))
+        BlockCipher(String key, byte[] header, long contentBytes, ArchiveKeys.Key master) {
+            identity = Sha256.of(List.of(ByteBuffer.wrap(header, 0, HEADER_BYTES), StandardCharsets.UTF_8.encode(key)))
                     .bytes();
             objectKey = new SecretKeySpec(
-                    master.derive("object", Arrays.copyOfRange(stored, SALT_POSITION, CRC_POSITION)), "AES");
+                    master.derive("object", Arrays.copyOfRange(header, SALT_POSITION, CRC_POSITION)), "AES");
             try {
                 aes = master.encrypts() ? Cipher.getInstance("AES/GCM/NoPadding") : null;
                 if (aes != null) {
-                    CipherWarmUp.before(stored.length);
+                    CipherWarmUp.before(contentBytes);
                 }
             } catch (GeneralSecurityException e) {
                 throw new IllegalStateException("this JVM lacks AES-GCM", e);
             }
         }
 
-        void encrypt(int number, byte[] block, int length, byte[] stored) {
-            int position = positionOf(number);
+        /** Writes the encrypted block and its tag to the start of {@code output}. */
+        void encrypt(int number, byte[] block, int length, byte[] output) {
             if (aes == null) {
-                System.arraycopy(block, 0, stored, position, length);
-                System.arraycopy(checksumTag(number, block, length), 0, stored, position + length, TAG_BYTES);
+                System.arraycopy(block, 0, output, 0, length);
+                System.arraycopy(checksumTag(number, block, length), 0, output, length, TAG_BYTES);
                 return;
             }
             try {
                 start(aes, Cipher.ENCRYPT_MODE, number);
-                aes.doFinal(block, 0, length, stored, position);
+                aes.doFinal(block, 0, length, output, 0);
             } catch (GeneralSecurityException e) {
                 throw new IllegalStateException("AES-GCM failed", e);
             }

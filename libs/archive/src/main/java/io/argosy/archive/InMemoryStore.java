@@ -94,8 +94,8 @@ public final class InMemoryStore implements ObjectStore {
     }
 
     @Override
-    public boolean create(String key, byte[] content) throws IOException {
-        byte[] copy = content.clone();
+    public boolean create(String key, ObjectContent content) throws IOException {
+        byte[] copy = content.open().readAllBytes();
         return execute(Operation.CREATE, key, () -> objects.putIfAbsent(key, copy) == null);
     }
 

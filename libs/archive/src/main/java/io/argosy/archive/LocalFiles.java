@@ -2,6 +2,7 @@ package io.argosy.archive;
 
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -31,6 +32,18 @@ final class LocalFiles {
         for (int done = 0; done < bytes.remaining(); ) {
             int length = Math.min(TRANSFER_BYTES_MAX, bytes.remaining() - done);
             done += channel.write(bytes.slice(bytes.position() + done, length), position + done);
+        }
+    }
+
+    /** Writes the content of an object to the start of a file. */
+    static void write(FileChannel channel, ObjectContent content) throws IOException {
+        InputStream stream = content.open();
+        byte[] buffer = new byte[Math.min(TRANSFER_BYTES_MAX, content.sizeBytes())];
+        long position = 0;
+        int length;
+        while ((length = stream.readNBytes(buffer, 0, buffer.length)) > 0) {
+            write(channel, position, ByteBuffer.wrap(buffer, 0, length));
+            position += length;
         }
     }
 

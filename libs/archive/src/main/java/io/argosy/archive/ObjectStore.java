@@ -20,7 +20,12 @@ public interface ObjectStore extends Closeable {
      *
      * @return false if the key exists, in which case the stored object is unchanged
      */
-    boolean create(String key, byte[] content) throws IOException;
+    boolean create(String key, ObjectContent content) throws IOException;
+
+    /** Like {@link #create(String, ObjectContent)}, for content that is already in an array. */
+    default boolean create(String key, byte[] content) throws IOException {
+        return create(key, ObjectContent.of(content));
+    }
 
     /**
      * Reads a range of an object into a new array, which is shorter than {@code length} if the object ends earlier.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,6 +45,25 @@ class EncryptionTest {
             assertThat(objects.read(ref)).isEqualTo(ByteBuffer.wrap(bytes));
             assertThat(store.list("g1/", "", 9)).contains(new ObjectStore.ListedObject(ref.key(), ref.storedBytes()));
         }
+    }
+
+    /** A store reads the content twice, for its checksum and for the upload, and again for a retry. */
+    @Test
+    void everyStreamOfALargeObjectHasTheSameBytesWhateverTheSizeOfTheReads() throws IOException {
+        byte[] bytes = new byte[(1 << 20) + 1];
+        new Random(1).nextBytes(bytes);
+        List<ByteBuffer> parts = List.of(ByteBuffer.wrap(bytes));
+        ObjectContent object = Envelope.wrap("g1/a", parts, Sha256.of(parts), SampleArchive.keys().newest());
+
+        byte[] byteByByte = new byte[object.sizeBytes()];
+        InputStream stream = object.open();
+        for (int i = 0; i < byteByByte.length; i++) {
+            byteByByte[i] = (byte) stream.read();
+        }
+
+        assertThat(stream.read()).isEqualTo(-1);
+        assertThat(object.open().readAllBytes()).isEqualTo(byteByByte);
+        assertThat(Envelope.unwrap("g1/a", byteByByte, SampleArchive.keys())).isEqualTo(ByteBuffer.wrap(bytes));
     }
 
     @Test

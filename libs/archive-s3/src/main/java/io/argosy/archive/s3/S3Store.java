@@ -1,11 +1,13 @@
 package io.argosy.archive.s3;
 
+import io.argosy.archive.ObjectContent;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.StoreOptions;
-import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.URI;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
@@ -57,7 +59,7 @@ final class S3Store implements ObjectStore {
     }
 
     @Override
-    public boolean create(String key, byte[] content) throws IOException {
+    public boolean create(String key, ObjectContent content) throws IOException {
         PutObjectRequest request = PutObjectRequest.builder()
                 .bucket(location.bucket())
                 .key(location.prefix() + key)
@@ -65,11 +67,10 @@ final class S3Store implements ObjectStore {
                 .overrideConfiguration(override -> override.putHeader(createOnlyName, createOnlyValue))
                 .build();
         try {
-            // Unlike RequestBody.fromBytes, this does not copy the content.
             client.putObject(
                     request,
                     RequestBody.fromContentProvider(
-                            () -> new ByteArrayInputStream(content), content.length, "application/octet-stream"));
+                            content::open, content.sizeBytes(), "application/octet-stream"));
             return true;
         } catch (SdkException e) {
             // Amazon S3 responds with 409 while a competing upload is in flight, other stores if the key exists.
@@ -243,10 +244,11 @@ final class S3Store implements ObjectStore {
         return new IOException("cannot " + action + " " + location + key + ": " + reason, cause);
     }
 
-    private static String md5Of(byte[] content) {
+    private static String md5Of(ObjectContent content) throws IOException {
         try {
-            return Base64.getEncoder()
-                    .encodeToString(MessageDigest.getInstance("MD5").digest(content));
+            MessageDigest md5 = MessageDigest.getInstance("MD5");
+            content.open().transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), md5));
+            return Base64.getEncoder().encodeToString(md5.digest());
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("this JVM lacks MD5", e);
         }
