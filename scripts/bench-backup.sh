@@ -18,7 +18,7 @@ up to four minutes on two cores. The script needs 12 GB of free disk space, and 
                        replay     the rate and the memory of three replicas that replay a backup
                        promotion  the take-over by a standby after the primary was killed
   --rate MB          load in MB/s (default 50)
-  --rounds N         rounds per part (default 5 for latency, 3 for replay and promotion; memory has one)
+  --rounds N         rounds per part (default 6 for latency, 3 for replay and promotion; memory has one)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-backup)
   --backup-dir DIR   existing directory below which the backup is written, for example on another disk (default: --dir)

@@ -24,9 +24,9 @@ final class BackupBenchmark {
     /** A small log, so that the replicas' data fits on one disk and retention runs during every round. */
     private static final String LOG_SIZE = "1GiB";
 
-    private static final double WARM_UP_SECONDS = 60;
+    private static final double WARM_UP_SECONDS = 75;
     private static final double LEAD_IN_SECONDS = 2;
-    private static final double ROUND_SECONDS = 8;
+    private static final double ROUND_SECONDS = 6;
     private static final double SAMPLE_SECONDS = 0.2;
 
     /** The size of the larger backup in the parts that compare memory; the smaller backup is a tenth of it. */
@@ -66,13 +66,19 @@ final class BackupBenchmark {
             try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
                 DeadlineSleeper.seconds(WARM_UP_SECONDS * scale);
                 for (int round = 1; round <= rounds; round++) {
-                    if (round > 1) {
+                    // The order alternates, so that a trend, such as the JVM's warm-up, favors neither side.
+                    if (round % 2 == 1) {
+                        with.add(latencyRound("round " + round + " with backup", cluster, load, lagMillis));
+                        cluster.disableBackup();
+                        DeadlineSleeper.seconds(LEAD_IN_SECONDS * scale);
+                        without.add(latencyRound("round " + round + " without", cluster, load, new Histogram(3)));
+                    } else {
+                        without.add(latencyRound("round " + round + " without", cluster, load, new Histogram(3)));
                         cluster.deleteBackup();
                         cluster.enableBackup();
+                        DeadlineSleeper.seconds(LEAD_IN_SECONDS * scale);
+                        with.add(latencyRound("round " + round + " with backup", cluster, load, lagMillis));
                     }
-                    with.add(latencyRound("round " + round + " with backup", cluster, load, lagMillis));
-                    cluster.disableBackup();
-                    without.add(latencyRound("round " + round + " without", cluster, load, new Histogram(3)));
                 }
             }
         }
@@ -91,7 +97,6 @@ final class BackupBenchmark {
     private LatencyRound latencyRound(
             String name, BackupBenchmarkCluster cluster, BackupBenchmarkLoad load, Histogram lagMillis)
             throws Exception {
-        DeadlineSleeper.seconds(LEAD_IN_SECONDS * scale);
         ResourceUsageMeter.OpenInterval interval = cluster.meter().begin();
         long before = load.acknowledged();
         load.takeLatencies();

@@ -72,9 +72,12 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         ProcessBuilder start = clusterScript("start");
         start.environment()
                 .putAll(Map.of(
-                        "ARGOSY_RAFT_MAX_BYTES", logSize,
-                        "ARGOSY_BACKUP_URL", "file:" + setup.backup,
-                        "ARGOSY_BACKUP_KEY_FILE", keyFile.toString()));
+                        "ARGOSY_RAFT_MAX_BYTES",
+                        logSize,
+                        "ARGOSY_BACKUP_URL",
+                        "file:" + setup.backup,
+                        "ARGOSY_BACKUP_KEY_FILE",
+                        keyFile.toString()));
         execute(start);
         await("a leader", () -> {
             leader = leader % REPLICAS + 1;
@@ -83,8 +86,8 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     }
 
     Driver openDriver() {
-        return new ArgosyDriver(new Driver.Setup(
-                endpoints(), Map.of("secretFile", secretFile().toString()), Optional.empty()));
+        return new ArgosyDriver(
+                new Driver.Setup(endpoints(), Map.of("secretFile", secretFile().toString()), Optional.empty()));
     }
 
     ResourceUsageMeter meter() {
@@ -117,7 +120,8 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     }
 
     double leaderPeakMebibytes() {
-        return peakMebibytes(Optional.ofNullable(meter().servers().get(leaderName())).orElseThrow());
+        return peakMebibytes(
+                Optional.ofNullable(meter().servers().get(leaderName())).orElseThrow());
     }
 
     /** Enables the backup, and waits until it has uploaded the existing log. */
@@ -260,7 +264,12 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     private String argosy(String... arguments) throws IOException, InterruptedException {
         ProcessBuilder command = new ProcessBuilder("scripts/argosy");
         command.command().addAll(List.of(arguments));
-        command.command().addAll(List.of("--endpoints", endpoints(), "--secret-file", secretFile().toString()));
+        command.command()
+                .addAll(List.of(
+                        "--endpoints",
+                        endpoints(),
+                        "--secret-file",
+                        secretFile().toString()));
         return execute(command);
     }
 

@@ -22,7 +22,8 @@ class ProcStatReaderTest {
                 """);
         process(17, "(java (a) b)", 1, 250, 150, 7);
         process(5, "(kworker/0:1)", 2, 30, 70, 0);
-        Files.writeString(proc.resolve("17/status"), "Name:\tjava\nVmHWM:\t  307200 kB\nVmRSS:\t  204800 kB\nRssAnon:\t 1 kB\n");
+        Files.writeString(
+                proc.resolve("17/status"), "Name:\tjava\nVmHWM:\t  307200 kB\nVmRSS:\t  204800 kB\nRssAnon:\t 1 kB\n");
     }
 
     private void process(long pid, String name, long parent, long user, long system, long ofEndedChildren)

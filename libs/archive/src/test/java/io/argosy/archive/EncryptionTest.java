@@ -53,7 +53,8 @@ class EncryptionTest {
         byte[] bytes = new byte[(1 << 20) + 1];
         new Random(1).nextBytes(bytes);
         List<ByteBuffer> parts = List.of(ByteBuffer.wrap(bytes));
-        ObjectContent object = Envelope.wrap("g1/a", parts, Sha256.of(parts), SampleArchive.keys().newest());
+        ObjectContent object = Envelope.wrap(
+                "g1/a", parts, Sha256.of(parts), SampleArchive.keys().newest());
 
         byte[] byteByByte = new byte[object.sizeBytes()];
         InputStream stream = object.open();

@@ -71,7 +71,9 @@ class GoldenArchiveTest {
     @Test
     void objectOfALaterVersionAsksForAnUpgradeInsteadOfReportingDamage() throws IOException {
         List<ByteBuffer> content = List.of(ByteBuffer.allocate(1));
-        byte[] stored = Envelope.wrap("g1/a", content, Sha256.of(content), ArchiveKeys.NONE.newest()).open().readAllBytes();
+        byte[] stored = Envelope.wrap("g1/a", content, Sha256.of(content), ArchiveKeys.NONE.newest())
+                .open()
+                .readAllBytes();
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.wrap(stored).putInt(4, 2).limit(Envelope.HEADER_BYTES - 4));
         ByteBuffer.wrap(stored).putInt(Envelope.HEADER_BYTES - 4, (int) crc.getValue());

@@ -69,8 +69,7 @@ final class S3Store implements ObjectStore {
         try {
             client.putObject(
                     request,
-                    RequestBody.fromContentProvider(
-                            content::open, content.sizeBytes(), "application/octet-stream"));
+                    RequestBody.fromContentProvider(content::open, content.sizeBytes(), "application/octet-stream"));
             return true;
         } catch (SdkException e) {
             // Amazon S3 responds with 409 while a competing upload is in flight, other stores if the key exists.
