@@ -172,6 +172,7 @@ class ConsoleIT {
                 "timers",
                 "transactions",
                 "cluster",
+                "backup",
                 "clients",
                 "nowhere");
     }
@@ -275,6 +276,36 @@ class ConsoleIT {
                         "acknowledged",
                         "will be redelivered")
                 .doesNotContain("not read yet");
+    }
+
+    @Test
+    void theBackupPageShowsPeriodsGapsAndErrorsOrHowToEnableTheBackup() throws Exception {
+        assertThat(show("backup")).contains("has no backup", "backup.url", "argosy backup enable --broker-group g1");
+
+        String text = showWith("backup", """
+                list: { items: [{ brokerGroup: 'g1', state: 'failing', lagMillis: 180000, sizeBytes: 12 << 20, windowMillis: 6048e5,
+                  url: 's3://acme/prod', encrypted: true, problem: '<img src=x> timed out', damage: 'chunk 7 is missing',
+                  restorableFrom: '2020-01-31T01:00:00Z', archivedUntil: '2020-01-31T04:00:00Z',
+                  gaps: [{ from: '2020-01-31T02:00:00Z', until: '2020-01-31T03:00:00Z' }, { from: '2020-01-31T04:00:00Z' }] },
+                  { brokerGroup: 'g2', state: 'off', url: 'file:/mnt/backup', gaps: [] }] }
+                """);
+
+        assertThat(text.replace("2020-01-31", "").replaceAll("\\s+", " "))
+                .contains(
+                        "The backup of 1 broker group needs attention.",
+                        "g1 failing s3://acme/prod",
+                        "<img src=x> timed out",
+                        "chunk 7 is missing",
+                        "Lag 3 min",
+                        "Size 12 MiB encrypted",
+                        "restorable 06:45:00 07:45:00 gap 07:45:00 08:45:00"
+                                + " restorable 08:45:00 09:45:00 gap 09:45:00 ongoing",
+                        "To start the backup to file:/mnt/backup")
+                .doesNotContain("undefined", "NaN");
+        browser.look(390, 900, false);
+        String badlyShown = browser.evaluate(BADLY_SHOWN);
+        browser.look(1280, 900, false);
+        assertThat(badlyShown).isEmpty();
     }
 
     @Test
@@ -490,7 +521,7 @@ class ConsoleIT {
                     .doesNotContain("first", "onerror");
             assertThat(show("groups/-reads")).contains("lacks the permission to describe group:-reads");
             assertThat(show("topics/-looks")).contains("No consumer group visible to you subscribes to this topic.");
-            for (String page : List.of("", "cluster", "clients", "dead", "timers", "transactions")) {
+            for (String page : List.of("", "cluster", "backup", "clients", "dead", "timers", "transactions")) {
                 assertThat(show(page)).as(page).isNotBlank().doesNotContain("undefined", "NaN", "[object", LONG);
             }
             assertThat(browser.evaluate("document.cookie")).isEmpty();

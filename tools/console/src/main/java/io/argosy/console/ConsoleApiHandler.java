@@ -18,6 +18,7 @@ import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.admin.query.CountDelayedMessages;
 import io.argosy.admin.query.CountFailureReasons;
 import io.argosy.admin.query.DeletedResource;
+import io.argosy.admin.query.DescribeBackup;
 import io.argosy.admin.query.DescribeGroup;
 import io.argosy.admin.query.DescribeTopic;
 import io.argosy.admin.query.FindMessages;
@@ -66,7 +67,7 @@ final class ConsoleApiHandler {
     private static final int LETTERS_SHOWN = 8;
 
     /** The pages that are not covered by the cached snapshot and always query the cluster. */
-    private static final Set<String> UNCACHED = Set.of("messages", "timers", "transactions", "clients");
+    private static final Set<String> UNCACHED = Set.of("messages", "timers", "transactions", "backup", "clients");
 
     /** An HTTP status and JSON body. */
     record JsonResponse(int status, ObjectNode body) {
@@ -214,6 +215,7 @@ final class ConsoleApiHandler {
                             .filter(issue -> issue.kind().page() == HealthIssueKind.ConsolePage.CLUSTER)
                             .forEach(issue -> listed.add(issue.json()));
                 }
+                case "backup" -> answer.set("list", reader.json(new DescribeBackup()));
                 case "clients" -> clients(answer, query);
                 default -> {
                     return JsonResponse.error(404, "unknown API path");

@@ -6,6 +6,7 @@ import { CLUSTER_CHANGED } from './dialog.js';
 import { routes } from './layout.js';
 import { currentRoute, link, menuLabel, navList, userPanel } from './navigation.js';
 import { startSession } from './session.js';
+import './backup.js';
 import './messages.js';
 import './pages.js';
 

@@ -5,7 +5,7 @@ import { logOut } from './session.js';
 
 const menuItems = [
   ['', 'Overview', '概览'], ['topics', 'Topics', '主题'], ['groups', 'Consumer groups', '消费组'], ['messages', 'Messages', '消息'], ['dead', 'Dead letters', '死信'],
-  ['timers', 'Delayed', '延时消息'], ['transactions', 'Transactions', '事务'], ['cluster', 'Cluster', '集群'], ['clients', 'Clients', '客户端'],
+  ['timers', 'Delayed', '延时消息'], ['transactions', 'Transactions', '事务'], ['cluster', 'Cluster', '集群'], ['backup', 'Backup', '备份'], ['clients', 'Clients', '客户端'],
 ];
 
 export function currentRoute() {
