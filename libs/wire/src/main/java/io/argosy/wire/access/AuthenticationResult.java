@@ -24,7 +24,8 @@ public record AuthenticationResult(String user, String problem) {
      * authenticate, which can be required even while access control is off.
      */
     public AuthenticationResult denyRemote() {
-        return invalid(KEPT_OUT + problem + "; an operator makes one with 'argosy user create'");
+        boolean lacksUser = equals(NONE) || isUnknownKey();
+        return invalid(KEPT_OUT + problem + (lacksUser ? "; an operator creates users with 'argosy user create'" : ""));
     }
 
     /**
