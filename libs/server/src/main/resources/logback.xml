@@ -18,4 +18,6 @@
     <appender-ref ref="recent"/>
   </root>
   <logger name="io.grpc" level="WARN"/>
+  <!-- This logger prints a stack trace for every failed lookup of a host name. Argosy reports that failure itself, once. -->
+  <logger name="io.grpc.internal.ManagedChannelImpl" level="ERROR"/>
 </configuration>

@@ -46,6 +46,8 @@ final class JsonLogsTest {
         private static AutoCloseable start() {
             LoggerFactory.getLogger(NoisyServer.class).warn("client={}", CLIENT_TEXT);
             java.util.logging.Logger.getLogger("io.grpc.Example").warning("from gRPC");
+            java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl")
+                    .warning("Failed to resolve name");
             Thread.currentThread()
                     .getUncaughtExceptionHandler()
                     .uncaughtException(Thread.currentThread(), new IllegalArgumentException("uncaught"));
@@ -66,7 +68,8 @@ final class JsonLogsTest {
                 .contains(
                         "client=" + CLIENT_TEXT,
                         "from gRPC",
-                        "The broker cannot start: java.lang.IllegalStateException: outer");
+                        "The broker cannot start: java.lang.IllegalStateException: outer")
+                .doesNotContain("Failed to resolve name");
         assertThat(events)
                 .extracting(event -> String.valueOf(event.exception()))
                 .anyMatch(trace -> trace.startsWith("java.lang.IllegalArgumentException: uncaught\n\tat "))
