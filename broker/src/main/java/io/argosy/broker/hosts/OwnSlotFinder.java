@@ -69,7 +69,8 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
             throw new IllegalArgumentException((slots.isEmpty() ? "none" : "more than one") + " of the hosts " + hosts
                     + " has the name or an address of this machine"
                     + name.map(own -> " (" + own + ")").orElse("")
-                    + ": name this broker's entry with the key 'self', ARGOSY_SELF or --self=HOST");
+                    + ": check the list for typos, or name this broker's entry with the key 'self', ARGOSY_SELF or"
+                    + " --self=HOST");
         }
         return slots.get(0);
     }
