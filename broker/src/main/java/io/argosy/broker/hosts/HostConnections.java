@@ -2,6 +2,7 @@ package io.argosy.broker.hosts;
 
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.StatusDescription;
 import io.argosy.wire.grpc.UnaryResponseFuture;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
@@ -13,7 +14,6 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -66,7 +66,7 @@ final class HostConnections {
         Status status = Status.fromThrowable(failure);
         return status.getCode() == Status.Code.DEADLINE_EXCEEDED
                 ? "no response"
-                : Objects.requireNonNullElse(status.getDescription(), failure.toString());
+                : StatusDescription.of(status).orElseGet(failure::toString);
     }
 
     /** Closes all connections. A later request opens a new one. */

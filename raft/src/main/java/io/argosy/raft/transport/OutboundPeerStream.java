@@ -5,6 +5,7 @@ import io.argosy.proto.v1.StreamOpen;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.RaftMessage;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.StatusDescription;
 import io.argosy.wire.name.HostPortFormat;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -227,7 +228,7 @@ final class OutboundPeerStream {
 
     /** Logs a connection failure only when its reason changes, so that a long outage produces one line. */
     private void logFailure(Status status, boolean wasOpen) {
-        String reason = status.getCode() + " " + status.getDescription();
+        String reason = status.getCode() + " " + StatusDescription.of(status).orElse("");
         if (!wasOpen && reason.equals(lastReason)) {
             return;
         }

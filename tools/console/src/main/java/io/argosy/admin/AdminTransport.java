@@ -2,6 +2,7 @@ package io.argosy.admin;
 
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
+import io.argosy.wire.grpc.StatusDescription;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.net.ConnectException;
@@ -40,6 +41,6 @@ interface AdminTransport {
                 return "connection refused";
             }
         }
-        return status.getDescription() == null ? status.getCode().toString() : status.getDescription();
+        return StatusDescription.of(status).orElse(status.getCode().toString());
     }
 }

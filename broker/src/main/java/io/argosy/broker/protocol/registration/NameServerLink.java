@@ -12,6 +12,7 @@ import io.argosy.proto.v1.RegistrationHeartbeat;
 import io.argosy.proto.v1.RegistrationUpdate;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.StatusDescription;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -214,7 +215,7 @@ final class NameServerLink {
         void broken(Throwable failure) {
             if (current()) {
                 Status status = Status.fromThrowable(failure);
-                reportFailure(UNREACHABLE, status.getCode() + " " + Objects.toString(status.getDescription(), ""));
+                reportFailure(UNREACHABLE, status.getCode() + " " + StatusDescription.of(status).orElse(""));
                 end();
                 attempt = Optional.empty();
             }
