@@ -105,10 +105,9 @@ final class HostKeysTest {
     @Test
     void aMachineThatMatchesNoEntryOrSeveralNeedsSelf() {
         assertThatThrownBy(() -> HostKeys.hostList(load(THREE), new OwnSlotFinder(() -> Optional.of("x"), h -> false)))
-                .hasMessage(
-                        "broker.yaml:1:8: hosts: none of the hosts [mq1, mq2, mq3] has the name or an address of"
-                                + " this machine (x): check the list for typos, or name this broker's entry with the key"
-                                + " 'self', ARGOSY_SELF or --self=HOST");
+                .hasMessage("broker.yaml:1:8: hosts: none of the hosts [mq1, mq2, mq3] has the name or an address of"
+                        + " this machine (x): check the list for typos, or name this broker's entry with the key"
+                        + " 'self', ARGOSY_SELF or --self=HOST");
         assertThatThrownBy(() -> config("hosts: 127.0.0.1:2000,127.0.0.1:2010\n"))
                 .hasMessageContaining("more than one of the hosts");
     }

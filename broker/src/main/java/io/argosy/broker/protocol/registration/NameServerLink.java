@@ -215,7 +215,9 @@ final class NameServerLink {
         void broken(Throwable failure) {
             if (current()) {
                 Status status = Status.fromThrowable(failure);
-                reportFailure(UNREACHABLE, status.getCode() + " " + StatusDescription.of(status).orElse(""));
+                reportFailure(
+                        UNREACHABLE,
+                        status.getCode() + " " + StatusDescription.of(status).orElse(""));
                 end();
                 attempt = Optional.empty();
             }
