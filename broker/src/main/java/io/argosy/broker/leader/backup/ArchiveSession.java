@@ -101,7 +101,7 @@ final class ArchiveSession {
             case CHECKING -> checkJournal();
             case ARCHIVING -> archive(open.orElseThrow(), chunks.orElseThrow());
             case SEALED -> reporter.orElseThrow().advance(progress, true);
-            case DIVERGED -> {}
+            case DIVERGED -> open.ifPresent(parts -> lookForSeal(parts.writer));
         }
         status = currentStatus();
     }
@@ -156,7 +156,7 @@ final class ArchiveSession {
             return;
         }
         JournalHead head = open.orElseThrow().writer.head();
-        if (head.seal().filter(seal -> seal.reason() != Seal.Reason.RESET).isPresent()) {
+        if (isFenced(head)) {
             sealed();
         } else if (head.seal().isPresent()) {
             // This replica's own broker group may have been reset. Then a later state ends this session.
@@ -176,6 +176,33 @@ final class ArchiveSession {
                                     + " directories were replaced with older ones");
                         }
                     }));
+        }
+    }
+
+    private static boolean isFenced(JournalHead head) {
+        return head.seal().filter(seal -> seal.reason() != Seal.Reason.RESET).isPresent();
+    }
+
+    /** Keeps reading the journal after a divergence, so that a take-over still fences this broker group. */
+    private void lookForSeal(JournalWriter writer) {
+        if (journal.isReady()
+                && writer.head().seal().isEmpty()
+                && context.hasPassed(journalNanos, context.environment.config().interval())) {
+            journalNanos = context.nanos();
+            journal.run(
+                    "read the journal",
+                    () -> {
+                        try {
+                            return isFenced(writer.refresh());
+                        } catch (ExpiredTimelineException e) {
+                            return true;
+                        }
+                    },
+                    fenced -> {
+                        if (fenced) {
+                            sealed();
+                        }
+                    });
         }
     }
 

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.backup;
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveException;
 import io.argosy.archive.JournalHead;
+import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
 import java.io.IOException;
 import java.util.List;
@@ -27,7 +28,8 @@ public final class StoreProbe {
     /**
      * Writes a probe object, lets the other replicas look for it, and deletes it.
      *
-     * @param groupUuid an open timeline of a broker group with another UUID is a problem
+     * @param groupUuid an open timeline of a broker group with another UUID is a problem, and so is a
+     *     timeline of this broker group that was taken over
      * @param others asks the other replicas to {@link #follow} with the ID of the probe
      */
     public CompletableFuture<Optional<String>> lead(
@@ -63,7 +65,21 @@ public final class StoreProbe {
                 .map(JournalHead::timeline)
                 .findFirst()
                 .map(id -> "it holds the backup of another cluster's broker group with the same name (timeline " + id
-                        + "). Give this cluster its own backup.url");
+                        + "). Give this cluster its own backup.url")
+                .or(() -> takenOver(timelines, groupUuid));
+    }
+
+    /** Looks for the seal of a take-over, which precedes the first record of the successor's timeline. */
+    private static Optional<String> takenOver(List<Timeline> timelines, UUID groupUuid) {
+        return timelines.stream()
+                .map(Timeline::head)
+                .filter(head -> head.owner().groupUuid().equals(groupUuid))
+                .filter(head -> head.seal()
+                        .filter(seal -> seal.reason() == Seal.Reason.TAKE_OVER)
+                        .isPresent())
+                .findFirst()
+                .map(head -> "another cluster has taken over this broker group's timeline " + head.timeline()
+                        + ". Give this cluster its own backup.url");
     }
 
     /** Checks this replica's access to the store, and looks for the leader's probe. */

@@ -229,6 +229,41 @@ final class ArchiverTest {
     }
 
     @Test
+    void takeOverFencesADivergedGroup() throws IOException {
+        ArchivingReplica other = archiving();
+        List<LogEntry> older = other.raft.entries();
+        write(other);
+        write(other);
+        ArchivingReplica replica = start(older, 0);
+        replica.run(SETTLE);
+        write(other);
+        replica.run(SETTLE);
+        assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
+
+        takeOver(replica);
+        replica.run(SETTLE);
+
+        assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
+    }
+
+    @Test
+    void resetByACopyDoesNotFenceADivergedGroup() throws IOException {
+        ArchivingReplica other = archiving();
+        List<LogEntry> older = other.raft.entries();
+        write(other);
+        write(other);
+        ArchivingReplica replica = start(older, 0);
+        replica.run(SETTLE);
+
+        other.configure(Action.RESET, Duration.ZERO);
+        other.run(SETTLE);
+        replica.run(SETTLE);
+
+        assertThat(timelineOf(replica).head().seal()).isPresent();
+        assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
+    }
+
+    @Test
     void emptiedStoreIsReportedInsteadOfFilledAgain() {
         ArchivingReplica before = archiving();
 
@@ -441,6 +476,20 @@ final class ArchiverTest {
         assertThat(early).isFalse();
         assertThat(replica.status().getCheckpointOverdue()).isTrue();
         assertThat(replica.status().getLagMillis()).isZero();
+    }
+
+    @Test
+    void probeRejectsOnlyTheFencedGroupBeforeItsSuccessorHasBegunATimeline() throws IOException {
+        ArchivingReplica leader = archiving();
+        takeOver(leader);
+        StoreProbe probe = leader.archiver.probe();
+
+        var fenced = probe.lead(leader.raft.status().groupUuid().orElseThrow(), probe::follow);
+        var promotedCopy = probe.lead(new UUID(8, 8), probe::follow);
+        leader.run(Duration.ZERO);
+
+        assertThat(fenced.join()).get().asString().contains("has taken over", "its own backup.url");
+        assertThat(promotedCopy.join()).isEmpty();
     }
 
     @Test

@@ -112,6 +112,10 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                     .filter(each -> !each.promotion.getWarning().isEmpty())
                     .forEach(each -> common.note("warning: broker group " + each.group + " may lack newer entries and"
                             + " changes of users: " + ControlCharEscaper.shown(each.promotion.getWarning())));
+            if (takeOver) {
+                common.note("stop the original brokers if they still run: they keep serving clients if they cannot"
+                        + " reach the store, or if their backup is off or diverged");
+            }
         }
     }
 
@@ -125,8 +129,8 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                 .collect(Collectors.joining(", "));
         return "this ends the replay of broker group " + names + " permanently"
                 + (takeOver
-                        ? " and fences the original, which then rejects all clients. Anything that the original stored"
-                                + " after the restored time is missing"
+                        ? " and fences the original, which rejects all clients once it has read the backup. Anything that"
+                                + " the original stored after the restored time is missing"
                         : " and starts a copy without a backup");
     }
 

@@ -120,17 +120,18 @@ final class BackupCommandsTest {
         awaitStates("taken-over", "archiving");
         expectFenced("has taken over its backup");
         assertThat(run("cluster", "status").out()).contains("broker group g1 rejects all sends and receives");
-        assertThat(run("backup", "reset", "--broker-group", "g1", "--yes").err())
-                .contains("every replica must check the store");
+        expectResetRejected("has taken over this broker group's timeline");
 
-        cluster.replicas().start(cluster.replicas().dead().get(0));
         UUID successor = new UUID(8, 8);
         archive().begin(successor, new TimelineOwner(new UUID(7, 7), 0), head.last(), head.writtenMillis());
-        expectResetRejected("Give this cluster its own backup.url");
+        expectResetRejected("holds the backup of another cluster");
         Path successorDirectory = directory.resolve("backup/g1/" + successor);
         Files.writeString(successorDirectory.resolve("journal/0000000000000000001"), "damaged");
         expectResetRejected("move the directory of that timeline out of the store");
         Files.move(successorDirectory, directory.resolve("moved"));
+        Files.move(directory.resolve("backup/g1/" + head.timeline()), directory.resolve("sealed"));
+        expectResetRejected("every replica must check the store");
+        cluster.replicas().start(cluster.replicas().dead().get(0));
         await().atMost(PATIENCE).untilAsserted(() -> succeed("backup", "reset", "--broker-group", "g1", "--yes"));
         awaitStates("archiving", "archiving");
         assertThat(succeed("consume", "orders", "--group", "billing", "--count", "2")
