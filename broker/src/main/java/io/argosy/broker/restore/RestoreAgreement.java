@@ -13,11 +13,14 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.wire.route.DescribeClusterService;
 import java.io.IOException;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -183,8 +186,26 @@ final class RestoreAgreement {
                     .count();
             if (others + 1 >= membership.majority()) {
                 decide(own);
+            } else if (promoting.size() + 1 == membership.voters().size()) {
+                List<Promotion> all = Stream.concat(Stream.of(own), promoting.stream().map(RestoreRecord::getPromotion))
+                        .toList();
+                decide(winner(all, membership.majority()));
             }
         }
+    }
+
+    /**
+     * Chooses among the promotions that all replicas have accepted, which no longer change. If simultaneous promotions
+     * have left each one without a majority, a take-over comes first, because it has sealed the backup.
+     */
+    private static Promotion winner(List<Promotion> all, int majority) {
+        Map<Long, Long> accepted = all.stream().collect(Collectors.groupingBy(Promotion::getId, Collectors.counting()));
+        return Collections.max(
+                all,
+                Comparator.comparing((Promotion each) -> accepted.getOrDefault(each.getId(), 0L) >= majority)
+                        .thenComparing(Promotion::getTakeOver)
+                        .thenComparingLong(Promotion::getEndIndex)
+                        .thenComparingLong(Promotion::getId));
     }
 
     private void decide(Promotion promotion) throws IOException {

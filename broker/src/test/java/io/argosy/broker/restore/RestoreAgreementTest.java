@@ -1,0 +1,135 @@
+package io.argosy.broker.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.restore.RestorePeers.Peer;
+import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.RestoreRecord;
+import io.argosy.proto.v1.SyncStandbyResponse;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.server.config.HostPort;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Lets three replicas exchange their records on the test's thread, after simultaneous promotions. */
+final class RestoreAgreementTest {
+
+    @TempDir
+    private Path directory;
+
+    private final List<RestoreFile> files = new ArrayList<>();
+    private final List<RestoreAgreement> agreements = new ArrayList<>();
+
+    @BeforeEach
+    void agreeOnTheMembership() throws IOException {
+        InetSocketAddress unused = InetSocketAddress.createUnresolved("localhost", 1);
+        for (int id = 1; id <= 3; id++) {
+            RaftConfig raft = new RaftConfig(
+                    "g1",
+                    new ReplicaId(id),
+                    Map.of(new ReplicaId(1), unused, new ReplicaId(2), unused, new ReplicaId(3), unused),
+                    unused,
+                    directory.resolve("replica" + id),
+                    RaftConfig.ElectionTiming.DEFAULT,
+                    RaftConfig.ReplicationLimits.DEFAULT,
+                    new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
+            RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataFolder());
+            files.add(file);
+            agreements.add(new RestoreAgreement(raft, file, UUID::randomUUID));
+        }
+        poll(1, 2, 3);
+    }
+
+    /** Lets the given replicas poll in this order. The other replicas are unreachable. */
+    private void poll(Integer... running) throws IOException {
+        for (int self : running) {
+            agreements
+                    .get(self - 1)
+                    .update(IntStream.rangeClosed(1, 3)
+                            .filter(id -> id != self)
+                            .mapToObj(id -> peer(id, List.of(running).contains(id)))
+                            .toList());
+        }
+    }
+
+    private Peer peer(int id, boolean reachable) {
+        SyncStandbyResponse response = SyncStandbyResponse.newBuilder()
+                .setGroupName("g1")
+                .setReplicaId(id)
+                .setRecord(files.get(id - 1).record())
+                .build();
+        return new Peer(
+                id,
+                HostPort.parse("localhost:1"),
+                reachable ? Optional.of(response) : Optional.empty(),
+                Optional.empty(),
+                reachable ? "" : "does not respond");
+    }
+
+    /** Lets a replica accept a promotion whose ID is that of the replica. */
+    private void promoteAt(int id, boolean takeOver, long endIndex) throws IOException {
+        agreements
+                .get(id - 1)
+                .accept(Promotion.newBuilder()
+                        .setId(id)
+                        .setTakeOver(takeOver)
+                        .setEndIndex(endIndex)
+                        .build());
+    }
+
+    private List<Long> decisions() {
+        return files.stream()
+                .map(RestoreFile::record)
+                .filter(RestoreRecord::getDecided)
+                .map(record -> record.getPromotion().getId())
+                .toList();
+    }
+
+    @Test
+    void withoutAMajorityTheTakeOverWithTheMostEntriesIsDecided() throws IOException {
+        promoteAt(1, false, 12);
+        promoteAt(2, true, 11);
+        promoteAt(3, true, 10);
+
+        poll(1, 2, 3);
+
+        assertThat(decisions()).containsExactly(2L, 2L, 2L);
+    }
+
+    @Test
+    void nothingIsDecidedWhileAnUnreachableReplicaMayCompleteAMajority() throws IOException {
+        promoteAt(1, true, 10);
+        promoteAt(2, true, 11);
+
+        poll(1, 2);
+        List<Long> early = decisions();
+        poll(3, 2, 1);
+
+        assertThat(early).isEmpty();
+        assertThat(decisions()).containsExactly(1L, 1L, 1L);
+    }
+
+    @Test
+    void replicaInTheMinorityDoesNotOverruleAMajorityThatHasNotDecidedYet() throws IOException {
+        promoteAt(1, true, 11);
+        promoteAt(2, false, 10);
+        agreements.get(2).accept(files.get(1).record().getPromotion());
+
+        poll(1, 2, 3);
+        poll(1, 2, 3);
+
+        assertThat(decisions()).containsExactly(2L, 2L, 2L);
+    }
+}
