@@ -230,6 +230,16 @@ final class PromoterTest {
     }
 
     @Test
+    void unreadableTimelineStopsAStandbyWithBothRemedies() throws Exception {
+        begin(SECOND, MILLIS - 1);
+        String record = keyContaining(SECOND + "/journal/");
+        store.overwrite(record, new byte[1]);
+
+        assertThatThrownBy(() -> standby(Optional.empty()).promote(false))
+                .hasMessageContainingAll(record, "restore.timeline", "out of the store");
+    }
+
+    @Test
     void takeOverWarnsIfTheStandbyFollowsAnOlderTimeline() throws Exception {
         Promoter promoter = standby(Optional.of(FIRST));
         archive.seal(FIRST, RESET);

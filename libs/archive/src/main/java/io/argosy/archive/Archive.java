@@ -70,10 +70,20 @@ public final class Archive {
     /**
      * Returns the timeline to restore by default: the one that is not sealed, or else the newest one without a child.
      *
-     * @throws ArchiveException if several timelines are not sealed, because they are unrelated histories
+     * @throws ArchiveException if several timelines are not sealed, because they are unrelated histories; or if one is
+     *     unreadable, because it may be the newest
      */
     public Optional<Timeline> currentTimeline() throws IOException {
-        List<Timeline> all = timelines();
+        List<Timeline> all;
+        try {
+            all = timelines();
+        } catch (DamagedObjectException | MissingKeyException e) {
+            throw new ArchiveException(
+                    e.getMessage() + " No timeline is chosen by default while one is unreadable. If it cannot be made"
+                            + " readable, choose another one with restore.timeline, or move the directory of the"
+                            + " unreadable timeline out of the store.",
+                    e);
+        }
         List<Timeline> open = all.stream()
                 .filter(timeline -> timeline.head().seal().isEmpty())
                 .toList();

@@ -9,4 +9,8 @@ public class ArchiveException extends IOException {
     public ArchiveException(String message) {
         super(message);
     }
+
+    ArchiveException(String message, ArchiveException cause) {
+        super(message, cause);
+    }
 }
