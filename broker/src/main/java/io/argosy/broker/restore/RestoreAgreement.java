@@ -187,7 +187,8 @@ final class RestoreAgreement {
             if (others + 1 >= membership.majority()) {
                 decide(own);
             } else if (promoting.size() + 1 == membership.voters().size()) {
-                List<Promotion> all = Stream.concat(Stream.of(own), promoting.stream().map(RestoreRecord::getPromotion))
+                List<Promotion> all = Stream.concat(
+                                Stream.of(own), promoting.stream().map(RestoreRecord::getPromotion))
                         .toList();
                 decide(winner(all, membership.majority()));
             }

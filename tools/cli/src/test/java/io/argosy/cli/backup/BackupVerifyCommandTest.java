@@ -60,6 +60,23 @@ class BackupVerifyCommandTest {
     }
 
     @Test
+    void failedReplayIsReportedAndExitsWithFive() throws IOException {
+        sample("g1", ArchiveKeys.NONE).append(10).checkpoint(5, 1).append(20).checkpoint(15, 1);
+        // The sizes stay the same, so only the replay reads the damage.
+        for (var piece : new DirectoryStore(store()).list("g1/" + SampleArchive.TIMELINE + "/state/", "", 100)) {
+            byte[] bytes = Files.readAllBytes(store().resolve(piece.key()));
+            bytes[bytes.length - 1] ^= 1;
+            Files.write(store().resolve(piece.key()), bytes);
+        }
+
+        Run replayed = verify("--replay");
+
+        assertThat(verify().code()).isZero();
+        assertThat(replayed.code()).as(replayed.err()).isEqualTo(5);
+        assertThat(replayed.out()).contains("THE REPLAY FAILED", SampleArchive.TIMELINE + "/state/");
+    }
+
+    @Test
     void generatedKeyIsPrivateIsNeverOverwrittenAndIsNeededToVerify() throws IOException {
         Path file = directory.resolve("backup.key");
         assertThat(Run.of("backup", "keygen", file.toString()).code()).isZero();
