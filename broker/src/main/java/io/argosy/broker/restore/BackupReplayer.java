@@ -468,7 +468,8 @@ final class BackupReplayer implements Closeable {
     }
 
     private static String reason(Exception failure) {
-        if (failure instanceof ArchiveException) {
+        // A store explains its failure in the message. Other exceptions, such as NoSuchFileException, need their name.
+        if (failure instanceof ArchiveException || failure.getClass() == IOException.class) {
             return String.valueOf(failure.getMessage());
         }
         Throwable cause = failure.getCause();

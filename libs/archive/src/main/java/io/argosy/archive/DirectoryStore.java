@@ -156,7 +156,7 @@ public final class DirectoryStore implements ObjectStore {
         } catch (NotDirectoryException e) {
             throw new IOException(e.getFile() + " is not a directory", e);
         } catch (DirectoryIteratorException e) {
-            throw new IOException("cannot list " + pathOf(directory), e);
+            throw new IOException("cannot list " + pathOf(directory) + ": " + e.getCause(), e);
         }
         return keys;
     }

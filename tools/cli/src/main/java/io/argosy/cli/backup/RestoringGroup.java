@@ -61,7 +61,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
         }
 
         private Optional<Duration> lag() {
-            return replay().filter(restore -> restore.getTargetMillis() == 0)
+            return replay().filter(restore -> restore.getTargetMillis() == 0 && restore.getReplayedMillis() > 0)
                     .map(restore -> Duration.ofMillis(restore.getLagMillis()));
         }
     }
