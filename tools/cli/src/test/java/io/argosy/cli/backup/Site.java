@@ -86,6 +86,12 @@ final class Site implements AutoCloseable {
                         new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 24 << 20)));
     }
 
+    /** Makes the replicas that start from now on use another store than the backup directory. */
+    Site useStore(BackupConfig store) {
+        configs.replaceAll((id, config) -> config.withBackup(store));
+        return this;
+    }
+
     BrokerConfig config(Id id) {
         return Optional.ofNullable(configs.get(id)).orElseThrow();
     }

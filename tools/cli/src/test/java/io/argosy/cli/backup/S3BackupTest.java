@@ -1,0 +1,207 @@
+package io.argosy.cli.backup;
+
+import static io.argosy.cli.backup.StoredMessages.betweenRequests;
+import static io.argosy.cli.backup.StoredMessages.read;
+import static io.argosy.cli.backup.StoredMessages.send;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.archive.s3.S3ProxyServer;
+import io.argosy.broker.leader.backup.BackupConfig;
+import io.argosy.cli.Run;
+import io.argosy.cli.backup.StoredMessages.Place;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Compression;
+import io.argosy.client.Producer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs a broker group with an encrypted backup on S3Proxy. */
+@Timeout(300)
+@EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+class S3BackupTest {
+
+    private static final String URL = "s3://" + S3ProxyServer.BUCKET + "/prod";
+
+    @TempDir
+    private Path root;
+
+    @BeforeEach
+    void generateKey() {
+        assertThat(Run.of("backup", "keygen", keyFile().toString()).code()).isZero();
+    }
+
+    @Test
+    void aStalledStoreRejectsNoSendAndLeavesOneGapBetweenTwoRestorablePeriods() throws Exception {
+        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+                Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
+            Map<Place, String> sentBeforeGap;
+            Map<Place, String> retainedAfterGap;
+            Instant beforeGap;
+            Instant inGap;
+            Instant afterGap;
+            try (ArgosyClient client = site.create().client();
+                    Producer producer =
+                            client.producer().compression(Compression.NONE).build()) {
+                site.succeed("topic", "create", "orders", "--queues", "4");
+                sentBeforeGap = sendDuringFailover(site, producer);
+                beforeGap = betweenRequests();
+                send(producer, "orders", "undone-", 1);
+                site.awaitArchived();
+
+                overflowLogWhileStoreIsStalled(site, client, s3);
+                await().untilAsserted(() ->
+                        assertThat(site.backups().at("/0/state").asText()).isEqualTo("archiving"));
+                await().until(() -> site.backups().at("/0/gaps/0").hasNonNull("until"));
+                JsonNode gaps = site.backups().at("/0/gaps");
+                assertThat(gaps).hasSize(1);
+                Instant gapStart = Instant.parse(gaps.at("/0/from").asText());
+                Instant gapEnd = Instant.parse(gaps.at("/0/until").asText());
+                inGap = gapStart.plus(Duration.between(gapStart, gapEnd).dividedBy(2));
+
+                retainedAfterGap = new HashMap<>(send(producer, "orders", "after-gap-", 8));
+                retainedAfterGap.putAll(read(client, "orders"));
+                afterGap = betweenRequests();
+                send(producer, "orders", "undone-", 1);
+                site.awaitArchived();
+            }
+            site.wipeAll();
+
+            Run verified = verify(s3);
+            assertThat(verified.code()).as(verified.err()).isZero();
+            JsonNode timeline = verified.json().at("/items/0/timelines/0");
+            assertThat(timeline.get("gaps")).hasSize(1);
+            assertThat(timeline.get("restorable")).hasSize(2);
+            assertThat(logObjects())
+                    .isNotEmpty()
+                    .allSatisfy(object ->
+                            assertThat(Files.readString(object, ISO_8859_1)).doesNotContain("before-gap-"));
+
+            assertThat(site.restoreAll(Optional.of(inGap)).awaitRestores("failed"))
+                    .allSatisfy(row -> assertThat(row.get("problem").asText()).contains("restorable"));
+            site.wipeAll();
+            assertThat(restoredMessages(site, beforeGap, "--copy")).isEqualTo(sentBeforeGap);
+            assertThat(restoredMessages(site, afterGap, "--take-over")).isEqualTo(retainedAfterGap);
+        }
+    }
+
+    @Test
+    void aStandbyOfAMissingBucketNamesTheBucketOnceAndShowsNoLag() throws Exception {
+        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+                Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, "s3://absent/prod"))) {
+            assertThat(site.restoreAll(Optional.empty()).awaitRestores("failed"))
+                    .allSatisfy(row -> {
+                        assertThat(row.get("problem").asText())
+                                .startsWith("cannot list s3://absent/prod/g1/: NoSuchBucket")
+                                .containsOnlyOnce("does not exist");
+                        assertThat(row.hasNonNull("lagMillis")).isFalse();
+                    });
+        }
+    }
+
+    private static Map<Place, String> sendDuringFailover(Site site, Producer producer) {
+        Site.Id leader = site.leader();
+        var load = CompletableFuture.supplyAsync(() -> send(producer, "orders", "before-gap-", 200));
+        site.stop(leader);
+        Map<Place, String> sent = load.join();
+        site.start(leader);
+        site.awaitReady();
+        return sent;
+    }
+
+    /** Sends twice the size of the log while the store's process is paused. */
+    private static void overflowLogWhileStoreIsStalled(Site site, ArgosyClient client, S3ProxyServer s3)
+            throws Exception {
+        signal(s3, "STOP");
+        try (Producer producer = client.producer().compression(Compression.NONE).build()) {
+            // The producer retries, so only the leader's counters show that no attempt was rejected.
+            List<String> rejectedBefore = rejectedRequests(site);
+            send(producer, "orders", "stalled-", 1000, 50_000);
+
+            assertThat(rejectedRequests(site)).isNotEmpty().isEqualTo(rejectedBefore);
+            assertThat(site.backups().at("/0/gaps"))
+                    .singleElement()
+                    .matches(gap -> !gap.hasNonNull("until"), "is open");
+            assertThat(site.run("cluster", "status").out()).contains("has a gap");
+        } finally {
+            signal(s3, "CONT");
+        }
+    }
+
+    private static List<String> rejectedRequests(Site site) throws IOException {
+        URI metrics = URI.create("http://" + site.broker(site.leader()).opsAddress() + "/metrics");
+        try (InputStream in = metrics.toURL().openStream()) {
+            return new String(in.readAllBytes(), ISO_8859_1)
+                    .lines()
+                    .filter(line -> line.startsWith("argosy_refused_total"))
+                    .toList();
+        }
+    }
+
+    private static Map<Place, String> restoredMessages(Site site, Instant time, String mode) {
+        site.restoreAll(Optional.of(time)).promote(mode);
+        try (ArgosyClient client = site.client()) {
+            return read(client, "orders");
+        } finally {
+            site.wipeAll();
+        }
+    }
+
+    private static void signal(S3ProxyServer s3, String signal) throws Exception {
+        Process kill = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + s3.pid()).start();
+        assertThat(kill.waitFor()).isZero();
+    }
+
+    private Path keyFile() {
+        return root.resolve("backup.key");
+    }
+
+    private BackupConfig encryptedStore(S3ProxyServer s3, String url) {
+        var service = new BackupConfig.S3(
+                Optional.of(s3.endpoint()),
+                Optional.of(S3ProxyServer.REGION),
+                true,
+                BackupConfig.S3.DEFAULT.createOnlyHeader());
+        return new BackupConfig(
+                Optional.of(url), Optional.of(keyFile()), Duration.ofMillis(100), Duration.ofSeconds(2), 0, service);
+    }
+
+    private Run verify(S3ProxyServer s3) {
+        return Run.of(
+                "backup",
+                "verify",
+                "--from=" + URL,
+                "--key-file=" + keyFile(),
+                "--s3-endpoint=" + s3.endpoint(),
+                "--s3-region=" + S3ProxyServer.REGION,
+                "--s3-path-style",
+                "--read",
+                "--output=json");
+    }
+
+    private List<Path> logObjects() throws IOException {
+        try (Stream<Path> files = Files.walk(root.resolve("s3"))) {
+            return files.filter(file -> Files.isRegularFile(file)
+                            && root.relativize(file).toString().contains("/log/"))
+                    .toList();
+        }
+    }
+}
