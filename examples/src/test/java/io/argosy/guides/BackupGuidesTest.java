@@ -96,12 +96,34 @@ final class BackupGuidesTest {
         assertThat(orders("mq1")).containsExactly("first", "last", "at the second site");
     }
 
+    @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
+    void aDevelopmentClusterIsRestoredToATime() throws Exception {
+        List<Page.Block> blocks = Page.section(BACKUP, "Restore a development cluster");
+        machines = new Machines(folder, List.of(Machines.LAPTOP));
+        machines.run(Machines.LAPTOP, "argosy dev; argosy topic create orders --queues 1");
+        follow(blocks.subList(0, 1));
+        repeat(Machines.LAPTOP, "argosy backup status", printed -> printed.contains("archiving"));
+        send(Machines.LAPTOP, "first");
+        restoreTime = Instant.now();
+        send(Machines.LAPTOP, "bad");
+        awaitUpload(Machines.LAPTOP);
+
+        follow(blocks.subList(1, blocks.size()));
+
+        assertThat(orders(Machines.LAPTOP)).containsExactly("first");
+    }
+
     /** No other test runs blocks that name machines, so a new one must be added to a test of this class. */
     @Test
     void onlyTheSectionsThatThisClassFollowsNameMachines() throws IOException {
         List<Page.Block> followed = new ArrayList<>();
-        for (String heading :
-                List.of("Set up the backup", "Verify the backup", "Restore to a time", "Run a restore drill")) {
+        for (String heading : List.of(
+                "Set up the backup",
+                "Verify the backup",
+                "Restore to a time",
+                "Restore a development cluster",
+                "Run a restore drill")) {
             followed.addAll(Page.section(BACKUP, heading));
         }
         for (String heading : List.of(
