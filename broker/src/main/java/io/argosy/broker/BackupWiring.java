@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the object store and the I/O threads of a broker's backup. Both are created on first use, so a broker without
- * backup has neither, and a broker starts while its store is down.
+ * Owns the object store client and the I/O threads of a broker's backup. Both are created on first use. A broker
+ * without backup therefore has neither, and a broker can start while the object store is down.
  */
 final class BackupWiring implements AutoCloseable {
 
@@ -50,7 +50,8 @@ final class BackupWiring implements AutoCloseable {
         this.group = group;
         this.self = self;
         this.backup = backup;
-        // The queue needs no limit: a session has a fixed number of tasks, and those of an ended session do nothing.
+        // The task queue needs no limit. The running backup session has a fixed number of tasks, and the tasks of an
+        // ended session return at once.
         threads = new ThreadPoolExecutor(
                 BackupEnvironment.IO_THREADS,
                 BackupEnvironment.IO_THREADS,
@@ -71,7 +72,10 @@ final class BackupWiring implements AutoCloseable {
         Archiver.deleteLeftovers(environment);
     }
 
-    /** Reads the key file on every call, so that a new leader uses a new key without a restart. */
+    /**
+     * Opens the backup archive. Reads the encryption key file on every call, so that a newly elected leader picks up a
+     * new key without a restart.
+     */
     private synchronized Archive open() throws IOException {
         if (store.isEmpty()) {
             String url = backup.url()

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a broker, and restarts it within this process when it has stored another replica ID. A broker does that only if
- * it is configured with {@code hosts} and its data directory is new (ADR 48).
+ * Runs a broker, and restarts it within this process after the broker has changed its replica ID. The ID changes only
+ * when a broker that is configured with {@code hosts} starts with a new data directory (ADR 48).
  */
 final class BrokerSupervisor implements AutoCloseable {
 
@@ -48,7 +48,7 @@ final class BrokerSupervisor implements AutoCloseable {
     private void watch() {
         var unused = broker().replicaIdChanged().thenRun(() -> {
             Thread thread = new Thread(this::restart, "broker-restart");
-            // The JVM would exit between the two brokers if only daemon threads were left.
+            // Between stopping the old broker and starting the new one, only this thread keeps the JVM alive.
             thread.setDaemon(false);
             thread.start();
         });

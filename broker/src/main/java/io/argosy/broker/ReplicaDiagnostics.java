@@ -44,7 +44,10 @@ import org.slf4j.LoggerFactory;
  */
 record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settings) {
 
-    /** The size limits, in characters. Even with three bytes for each, a response stays below a peer's limit of 16 MiB. */
+    /**
+     * The size limits of one file and of all files, in characters. Even at three bytes per character, the response
+     * stays below the 16 MiB that another replica accepts.
+     */
     static final int FILE_CHARS_MAX = 1 << 20;
 
     static final int TOTAL_CHARS_MAX = 4 << 20;
@@ -92,7 +95,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
     private Map<String, String> sources() throws IOException {
         Map<String, String> sources = new LinkedHashMap<>();
         settings.ifPresent(config -> sources.put("settings.txt", String.join("\n", config.all()) + "\n"));
-        // The check keeps an embedded broker from loading Logback, which its application may not have.
+        // An application that embeds a broker may not have Logback, so load its classes only if it is in use.
         if (LoggerFactory.getILoggerFactory().getClass().getName().contains(".logback.")) {
             RecentLogAppender.ofProcess().ifPresent(events -> sources.put("log.txt", events));
         }
@@ -123,7 +126,10 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
         return text.toString();
     }
 
-    /** Returns the latest changes, newest first. Failed logins are left out: a mistyped user name can be a secret. */
+    /**
+     * Returns the latest audit events, newest first. Failed logins are left out, because someone may have typed a
+     * secret as the user name.
+     */
     private String audit() throws InvalidProtocolBufferException {
         StringBuilder text = new StringBuilder();
         for (AuditEvent event : replica.state.changes().newest(0, 0, AUDIT_EVENTS_MAX)) {

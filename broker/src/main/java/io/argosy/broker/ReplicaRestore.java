@@ -115,7 +115,10 @@ public final class ReplicaRestore implements AutoCloseable {
         lifecycle.add("ops", MetricsAndHealthServer.start(config.listen().ops(), metrics, readiness));
     }
 
-    /** Registers the lag of a standby. An ordinary broker reports 0, so the series continues after a promotion. */
+    /**
+     * Registers the metric that shows how far a standby lags behind the backup that it replays. An ordinary broker
+     * reports 0, so the metric does not disappear when a standby is promoted.
+     */
     static void registerLag(ServerMetrics metrics, DoubleSupplier seconds) {
         metrics.gauge("argosy.standby.lag.seconds", "Age of the last log entry that a standby has replayed", seconds);
     }

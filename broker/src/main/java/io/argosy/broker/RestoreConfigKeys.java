@@ -51,9 +51,10 @@ final class RestoreConfigKeys {
     private RestoreConfigKeys() {}
 
     /**
-     * Returns the restore settings; empty without {@code restore.from}.
+     * Returns the restore settings, or empty if {@code restore.from} is not set.
      *
-     * @throws ConfigException if another restore key is set without it, which would start an empty broker group
+     * @throws ConfigException if {@code restore.from} is missing but another restore key is set. Ignoring that mistake
+     *     would start an empty broker group.
      */
     static Optional<RestoreConfig> configOf(ResolvedConfig config) {
         if (config.get(FROM).isEmpty()) {

@@ -64,7 +64,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
         }
         ReplicaRestore restoring = started.lifecycle.add("restore", ReplicaRestore.start(config, restore, disk, clock));
         Thread thread = new Thread(() -> started.runAfter(restoring, ordinary, failure), "restore-end");
-        // The JVM would exit between the restore and the broker if only daemon threads were left.
+        // Between the end of the restore and the start of the broker, only this thread keeps the JVM alive.
         thread.setDaemon(false);
         thread.start();
         return started;

@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
  * One entry of a configured host list: {@code HOST} or {@code HOST:PORT}.
  *
  * @param host a host name or an IP address, without brackets
- * @param clientPort the client port, which the peer, admin and metrics ports follow; empty if the port keys apply
+ * @param clientPort the client port; the peer, admin and metrics ports are the next three numbers. If empty, the ports
+ *     come from their own configuration keys.
  */
 public record HostEntry(String host, OptionalInt clientPort) {
 

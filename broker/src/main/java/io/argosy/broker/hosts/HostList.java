@@ -10,24 +10,28 @@ import java.util.TreeMap;
 
 /**
  * The hosts of a broker group that is configured with {@code hosts}. A host's position in the list, counted from 1, is
- * its slot. The replica IDs of slot 2 are 2, 12, 22 and so on: each new data directory takes the next one.
+ * its <i>slot</i>. A host takes a new replica ID whenever its data directory is replaced. For example, the host in slot
+ * 2 uses the IDs 2, 12, 22 and so on.
  *
  * @param addresses the advertised addresses of each host, in slot order
  * @param ownSlot the slot of this process
- * @param bootstrapAt the start of the period in which empty hosts may create the broker group; empty if only {@code
- *     argosy raft bootstrap} may
+ * @param bootstrapAt the start of the period in which hosts without data may create the broker group automatically; if
+ *     empty, only {@code argosy raft bootstrap} can create it
  */
 public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<Instant> bootstrapAt) {
 
     public static final int SLOTS_MAX = 9;
 
-    /** The distance between consecutive replica IDs of one slot. */
+    /** The amount by which a host's replica ID grows each time that its data directory is replaced. */
     static final int ID_STEP = 10;
 
     /** How long after {@code bootstrap.at} the broker group may be created automatically. */
     public static final Duration BOOTSTRAP_PERIOD = Duration.ofHours(1);
 
-    /** How long before {@code bootstrap.at} it may be created, because another machine's clock chose that time. */
+    /**
+     * How long before {@code bootstrap.at} the broker group may already be created. That time came from another
+     * machine's clock, which may be ahead.
+     */
     private static final Duration CLOCK_SKEW_MAX = Duration.ofMinutes(5);
 
     public HostList {
@@ -37,12 +41,15 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
         }
     }
 
-    /** Returns the slot that a replica ID belongs to; 0 for the IDs that belong to none. */
+    /**
+     * Returns the position in the host list (the slot) of the host that uses this replica ID, or 0 if no host can use
+     * it.
+     */
     public static int slotOf(int replicaId) {
         return replicaId % ID_STEP;
     }
 
-    /** Returns the addresses of a slot, or empty if the list has no such slot. */
+    /** Returns the addresses of the host at a position in the list, counted from 1; empty if there is no such host. */
     public Optional<ReplicaAddresses> atSlot(int slot) {
         return slot >= 1 && slot <= addresses.size() ? Optional.of(addresses.get(slot - 1)) : Optional.empty();
     }
@@ -59,7 +66,10 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
         return addresses.get(ownSlot - 1);
     }
 
-    /** Returns the addresses by replica ID, with the given ID for this process and the first ID of every other slot. */
+    /**
+     * Returns the addresses of all hosts by replica ID. This process gets the given ID. Every other host gets its
+     * initial ID, which is its position in the list.
+     */
     public SortedMap<Integer, ReplicaAddresses> replicas(int ownId) {
         if (slotOf(ownId) != ownSlot) {
             throw new IllegalArgumentException("replica ID " + ownId + " does not belong to slot " + ownSlot);

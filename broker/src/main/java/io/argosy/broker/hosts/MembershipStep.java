@@ -3,19 +3,22 @@ package io.argosy.broker.hosts;
 /** The next thing that a replica does to become a voter of its broker group. */
 sealed interface MembershipStep {
 
-    /** Nothing: the replica is a voter, or needs only a leader. */
+    /** No action is needed: the replica is a voter already, or only has to wait for a leader. */
     record None() implements MembershipStep {}
 
-    /** Nothing, for a reason that normally passes. */
+    /** The replica must wait, for a reason that normally goes away without intervention. */
     record Wait(String reason) implements MembershipStep {}
 
-    /** Nothing, until an operator does what the reason says. */
+    /** The replica cannot continue until an operator acts. The reason says what to do. */
     record Blocked(String reason) implements MembershipStep {}
 
     /** Creates the broker group from all hosts. */
     record Bootstrap() implements MembershipStep {}
 
-    /** Stores the initial membership that the host in the given slot has, which names this store. */
+    /**
+     * Completes a bootstrap that already lists this replica as a member, by copying the initial Raft membership from
+     * another host. {@code sourceSlot} is that host's position in the host list.
+     */
     record FinishBootstrap(int sourceSlot) implements MembershipStep {}
 
     /** Stores another replica ID and restarts the broker under it. */
@@ -24,7 +27,7 @@ sealed interface MembershipStep {
     /** Asks the leader to add this replica as a learner. */
     record Join(int leaderSlot) implements MembershipStep {}
 
-    /** Asks the leader to remove an older member of this replica's slot. */
+    /** Asks the leader to remove a member that this host ran earlier, with a previous data directory. */
     record Remove(int leaderSlot, int id) implements MembershipStep {}
 
     /** Asks the leader to make this replica a voter. */

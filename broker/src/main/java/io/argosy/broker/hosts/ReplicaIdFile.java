@@ -10,8 +10,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * The file that stores the replica ID of a data directory. It is written as soon as the replica learns that its broker
- * group exists, so its presence also rules out an automatic bootstrap. Without it, the replica ID is the host's slot.
+ * The file that stores the replica ID of a data directory. Without the file, the replica ID is the host's position in
+ * the host list.
+ *
+ * <p>The file is written as soon as the replica learns that its broker group exists. A replica that has the file
+ * therefore never bootstraps the broker group automatically.
  */
 public record ReplicaIdFile(Disk disk, Path dataDirectory) {
 
@@ -23,9 +26,10 @@ public record ReplicaIdFile(Disk disk, Path dataDirectory) {
     }
 
     /**
-     * Returns the replica ID under which this data directory runs in the given slot.
+     * Returns the replica ID of this data directory.
      *
-     * @throws ServerStartException if the file is unreadable, or its ID belongs to another slot
+     * @param slot this host's position in the host list, which is also the ID if the file does not exist
+     * @throws ServerStartException if the file is unreadable, or its ID belongs to a host at another position
      */
     public int read(int slot) {
         try {
@@ -53,7 +57,7 @@ public record ReplicaIdFile(Disk disk, Path dataDirectory) {
         }
     }
 
-    /** Returns the error for a data directory that belongs to another replica than this process would run as. */
+    /** Returns the startup error for a data directory whose replica ID is not the one that this process would use. */
     public ServerStartException belongsTo(int id, int slot) {
         String owner = "data directory " + dataDirectory + " belongs to replica " + id;
         return new ServerStartException(

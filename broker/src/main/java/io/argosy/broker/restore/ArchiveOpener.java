@@ -3,7 +3,9 @@ package io.argosy.broker.restore;
 import io.argosy.archive.Archive;
 import java.io.IOException;
 
-/** Opens the backup with the keys that are in the key file now, so that a standby survives a key rotation. */
+/**
+ * Opens the backup. Each call reads the encryption key file again, so that a running standby picks up a rotated key.
+ */
 @FunctionalInterface
 public interface ArchiveOpener {
 

@@ -30,24 +30,26 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * The Raft log and the state of a replica while entries of a backup are copied into them. Not thread-safe. After an
- * exception, the store must be closed and opened again.
+ * The Raft log and the state store of a replica that is being restored from a backup. Not thread-safe. After an
+ * exception, this object must be closed and opened again.
  *
- * <p>The state can be ahead of the log: a checkpoint contains no message bodies, so the entries that hold them are
- * loaded after it and are not applied again.
+ * <p>The state can be ahead of the log. A restore first installs a checkpoint of the state, which contains no message
+ * bodies. It then appends the older log entries that hold those bodies, without applying them again.
  */
 final class ReplayedStore implements Closeable {
 
     private static final String STATE = "state";
 
-    /** The log bytes after which the state is flushed, which bounds the work that a crash repeats. */
+    /**
+     * The state is flushed after this many bytes of log entries. This limits how much is applied again after a crash.
+     */
     private static final long FLUSH_BYTES = 256L << 20;
 
     private static final int APPLY_ENTRIES_MAX = 1024;
     private static final int READ_BYTES = 4 << 20;
 
     /**
-     * Where the store is.
+     * The disk, data directory and memory limit of the replica that is being restored.
      *
      * @param stateBytes the native memory of the state store
      */
@@ -153,7 +155,7 @@ final class ReplayedStore implements Closeable {
         return stateStore.appliedIndex();
     }
 
-    /** Returns whether the log has all entries that the state needs, and no others. */
+    /** Returns whether the last applied entry is exactly the last entry of the log. */
     boolean isConsistent() {
         return appliedIndex() == lastIndex();
     }
@@ -171,8 +173,9 @@ final class ReplayedStore implements Closeable {
     }
 
     /**
-     * Drops the entries after the given index, which the state must not contain, and applies the others. A restart
-     * leaves such entries, because the state is flushed less often than the log is written.
+     * Truncates the log after the given index, and applies all remaining entries that are not applied yet. The state
+     * must not be past that index. Unapplied entries exist after a restart, because the state is flushed less often
+     * than the log.
      */
     void applyLogUpTo(long index) throws IOException {
         log.truncateFrom(index + 1);
@@ -190,7 +193,7 @@ final class ReplayedStore implements Closeable {
         if (machine.unflushedBytes() >= FLUSH_BYTES) {
             flush();
         }
-        // Whole segments are deleted, and only if the flushed state covers them.
+        // Apply retention. Only whole log segments are deleted, and only if the flushed state includes their entries.
         long trimIndex = Math.min(state.queues().trimIndex(), machine.durableAppliedIndex());
         if (trimIndex >= log.firstIndex()
                 && trimIndex <= lastIndex()
@@ -200,7 +203,10 @@ final class ReplayedStore implements Closeable {
         }
     }
 
-    /** Converts an entry of the original group. Its membership changes do not apply to the new group. */
+    /**
+     * Converts a backed-up entry into a Raft log entry. A membership change becomes a no-op, because the restored Raft
+     * group has its own members.
+     */
     static LogEntry imported(ArchivedEntry entry) {
         EntryType type = EntryType.ofCode(entry.type());
         return type == EntryType.CONFIG
@@ -231,8 +237,9 @@ final class ReplayedStore implements Closeable {
     }
 
     /**
-     * Prepares the store for Raft. A complete log gets the promotion's entries, which the first leader commits. A
-     * shorter log is marked like one that has lost entries, so that only a replica with a complete log is elected.
+     * Ends the restore, and prepares this replica to start Raft. If the replica has replayed the whole log, the
+     * commands that finish the restore are appended, and the first leader commits them. Otherwise the replica is marked
+     * as lacking entries, so that only a replica with the whole log can be elected.
      */
     void promote(Promotion promotion) throws IOException {
         long index = promotion.getEndIndex();

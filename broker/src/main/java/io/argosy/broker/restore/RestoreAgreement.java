@@ -25,12 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the replicas of a restore agree on the membership of the new broker group, and later on one promotion. Each
- * replica polls the others and applies the rules in the package documentation to their responses. Thread-safe.
+ * Makes the replicas of a restore agree on two things: first the membership of the new broker group, and later the
+ * <i>promotion</i>, which ends the replay and starts Raft. Each replica polls the others and applies the rules in the
+ * package documentation. Thread-safe.
  *
- * <p>The membership assigns the store UUIDs. An empty disk can therefore take the place of a lost one without a
- * membership change, as long as every other replica confirms that there is no promotion: the lost disk cannot have voted
- * then.
+ * <p>Before the promotion, an empty disk can replace a lost disk without a membership change. It takes the lost disk's
+ * store UUID from the agreed membership. This is safe if all other replicas confirm that there is no promotion, because
+ * the lost disk then cannot have voted.
  */
 final class RestoreAgreement {
 
@@ -48,7 +49,7 @@ final class RestoreAgreement {
         this.uuids = uuids;
     }
 
-    /** Returns why this replica has no membership yet. */
+    /** Returns why this replica does not know the members of the restored broker group yet. */
     String waitingFor() {
         return waitingFor;
     }
@@ -145,9 +146,9 @@ final class RestoreAgreement {
     }
 
     /**
-     * Accepts the promotion unless this replica has accepted another one.
+     * Durably accepts a proposal to end the restore (a promotion), unless this replica has already accepted one.
      *
-     * @return the promotion that this replica has accepted
+     * @return the promotion that this replica has accepted, which may be the earlier one
      */
     synchronized Promotion accept(Promotion promotion) throws IOException {
         if (!file.record().hasPromotion()) {
@@ -210,7 +211,8 @@ final class RestoreAgreement {
     }
 
     private void decide(Promotion promotion) throws IOException {
-        // A running broker reports the promotion without its commands, so the accepted copy is the better one.
+        // If this replica has accepted the same promotion, keep its own copy. The copy that a running broker reports
+        // lacks the commands that must be appended to the log.
         boolean accepted =
                 file.record().hasPromotion() && file.record().getPromotion().getId() == promotion.getId();
         file.update(record -> (accepted ? record : record.setPromotion(promotion)).setDecided(true));

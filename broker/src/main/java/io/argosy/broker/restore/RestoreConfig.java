@@ -8,7 +8,8 @@ import java.util.UUID;
  * The backup from which the empty replicas of a broker group are restored.
  *
  * @param from the URL of the backup
- * @param to the time to restore; empty for a standby, which follows the newest entry
- * @param timeline the timeline to restore; empty for the one that was current at that time
+ * @param to the point in time to restore; empty for a standby, which keeps replaying the newest entries
+ * @param timeline the ID of the log history to restore, if the backup has several; empty for the one that was being
+ *     written at the time {@code to}
  */
 public record RestoreConfig(String from, Optional<Instant> to, Optional<UUID> timeline) {}

@@ -62,7 +62,9 @@ public final class RestoreFile {
                 : Optional.of(Membership.decode(record.getMembership().asReadOnlyByteBuffer()));
     }
 
-    /** Returns whether a restore has begun and was not promoted, so that Raft must not run on this directory. */
+    /**
+     * Returns whether a restore has begun in this directory and has not finished. Raft must not run on it in that case.
+     */
     public boolean isUnfinished() {
         return !record.getMembership().isEmpty() && !record.getFinished();
     }
@@ -77,7 +79,10 @@ public final class RestoreFile {
                 : Optional.empty();
     }
 
-    /** Returns a promotion that can be shown to any caller. Its commands contain the users of the cluster. */
+    /**
+     * Returns a copy of the promotion that is safe to show to any caller. The commands are removed, because they
+     * contain the cluster's user accounts.
+     */
     static Promotion withoutCommands(Promotion promotion) {
         return promotion.toBuilder().clearCommands().build();
     }

@@ -32,10 +32,10 @@ final class RestorePeers implements AutoCloseable {
     private static final long TIMEOUT_SECONDS = 5;
 
     /**
-     * The response of one replica. It has neither part if the replica is unreachable.
+     * The response of another replica. Both {@code restoring} and {@code running} are empty if it is unreachable.
      *
-     * @param restoring the response of a replica that is being restored
-     * @param running the response of an ordinary broker
+     * @param restoring the response if that replica is being restored
+     * @param running the response if that replica is an ordinary broker
      */
     record Peer(
             int id,

@@ -16,7 +16,10 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The backup of one broker group in an object store: a set of timelines. Thread-safe. */
+/**
+ * The backup of one broker group in an object store. It consists of timelines, each of which is one continuous history
+ * of the Raft log. Thread-safe.
+ */
 public final class Archive {
 
     private static final Pattern TIMELINE_ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
@@ -68,7 +71,8 @@ public final class Archive {
     }
 
     /**
-     * Returns the timeline to restore by default: the one that is not sealed, or else the newest one without a child.
+     * Returns the timeline (log history) to restore by default, which is the one that is still open for writes. If none
+     * is open, returns the newest one that no other timeline continues.
      *
      * @throws ArchiveException if several timelines are not sealed, because they are unrelated histories; or if one is
      *     unreadable, because it may be the newest
@@ -143,11 +147,12 @@ public final class Archive {
     }
 
     /**
-     * Opens a timeline for writing, and first creates it as the child of another timeline if it does not exist. The
-     * child inherits the parent's chunks and checkpoints up to an index, and its newest user table.
+     * Opens a timeline for writing. If it does not exist, it is first created as a branch (child) of a parent timeline.
+     * The child reuses the parent's log entries and checkpoints up to {@code forkIndex}, and copies its newest user
+     * accounts.
      *
-     * @throws ArchiveException unless the parent is sealed and restorable at that index. An open parent would delete
-     *     the inherited objects when they expire.
+     * @throws ArchiveException if the parent is not restorable at that index, or is still open for writes. The writer
+     *     of an open parent would delete the shared objects when they expire.
      */
     public JournalWriter fork(UUID id, TimelineOwner owner, UUID parentId, long forkIndex, long nowMillis)
             throws IOException {
@@ -191,13 +196,15 @@ public final class Archive {
     }
 
     /**
-     * Seals a timeline, so that its owner's next commit fails. If the timeline is already sealed, that seal stays.
+     * Seals a timeline: closes it to further writes, so that the next commit of its current writer fails. If the
+     * timeline is already sealed, nothing changes.
      *
      * @return the final state of the timeline
      */
     public JournalHead seal(UUID id, Seal seal) throws IOException {
         JournalWriter writer = new JournalWriter(require(id));
-        // On a store that overwrites, the owner's next record would replace the seal.
+        // First check that the store refuses to overwrite objects. Otherwise the timeline's current writer could
+        // replace the record that seals it.
         requireRejected(journal(id).create(writer.head().record()));
         for (int attempt = 0; attempt < SEAL_ATTEMPTS_MAX; attempt++) {
             if (writer.commitSeal(seal) != CommitResult.CONFLICT) {
@@ -209,9 +216,9 @@ public final class Archive {
     }
 
     /**
-     * Deletes the timelines that were sealed at or before the cutoff, unless a remaining timeline inherits from them.
-     * Deletes nothing while no timeline is open and restorable. A small marker of each deleted timeline remains, which
-     * continues to fence its owner.
+     * Deletes the timelines that were sealed (closed to writes) at or before the cutoff. A timeline is kept while a
+     * remaining timeline uses its objects. No timeline expires unless the backup has an open, restorable one. A small
+     * marker of each deleted timeline stays, so that its former writer cannot resume it.
      *
      * @return the number of deleted objects
      */
@@ -225,7 +232,7 @@ public final class Archive {
         }
         if (heads.stream()
                 .anyMatch(head -> head.seal().isEmpty() && !head.checkpoints().isEmpty())) {
-            // Newest first, so that a crash leaves no child without its ancestors.
+            // Expire the newest timeline first. A crash then cannot leave one whose parent timeline is already gone.
             for (int i = heads.size() - 1; i >= 0; i--) {
                 UUID id = heads.get(i).timeline();
                 if (!needed.contains(id)) {
@@ -265,9 +272,9 @@ public final class Archive {
     }
 
     /**
-     * Returns whether this store has a probe.
+     * Returns whether the store contains the test object that {@link #writeProbe} wrote with this ID.
      *
-     * @throws MissingKeyException if the probe was written with an encryption key that is not configured here
+     * @throws MissingKeyException if that object was written with an encryption key that is not configured here
      */
     public boolean hasProbe(UUID id) throws IOException {
         return store.find(probeKey(id)).isPresent();
@@ -281,7 +288,7 @@ public final class Archive {
         Journal journal = journal(id);
         journal.mark(0);
         journal.create(first);
-        // Whichever writer has created record 1, the store has the valid version.
+        // Another writer may have created the first journal record before this one, so read back what is stored.
         JournalWriter writer = resume(id, owner)
                 .orElseThrow(() -> new IOException("the store does not return the new backup timeline " + id));
         requireRejected(journal.create(writer.head().record()));
@@ -289,7 +296,7 @@ public final class Archive {
         return writer;
     }
 
-    /** Checks the result of creating an existing object a second time, with the same content. */
+    /** Throws if the object store accepted a second write to an existing key, which it must reject. */
     private static void requireRejected(boolean created) throws ArchiveException {
         if (created) {
             throw new ArchiveException("The backup store overwrote an existing object instead of rejecting the write,"

@@ -73,7 +73,7 @@ public final class ArchiveKeys {
             } else if (line.matches("[A-Za-z0-9+/]{43}=?")) {
                 keys.add(new Key(Base64.getDecoder().decode(line)));
             } else if (!line.isEmpty() && !line.startsWith("#")) {
-                // The line is not quoted, because it may be a mistyped secret.
+                // The message does not repeat the line, because it may be a mistyped secret.
                 throw new ArchiveException("Line " + (i + 1) + " of the backup key file " + source
                         + " is not a key. A key is 32 bytes in Base64 or hexadecimal; 'argosy backup keygen' creates"
                         + " one.");
@@ -134,9 +134,12 @@ public final class ArchiveKeys {
         return new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
     }
 
-    /** One master key. It is only used to derive other values, each under its own label. */
+    /** One master key. It never encrypts data directly: a separate value is derived from it for each purpose. */
     static final class Key {
-        /** Has the ID 0, and a public secret so that object names are derived in the same way for all keys. */
+        /**
+         * The placeholder key for unencrypted objects. Its ID is 0. Its secret is all zeros, so that object names can
+         * be derived in the same way as with a real key.
+         */
         static final Key UNENCRYPTED = new Key(new byte[KEY_BYTES], 0);
 
         private final byte[] secret;

@@ -12,15 +12,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Checks the timelines of one broker group. It may run while a writer appends and expires, and then does not report the
- * objects that expired during the check. Its memory does not depend on the number of records or chunks.
+ * Checks the backup of one broker group for missing and damaged objects. It may run while the backup is being written,
+ * and does not report objects that expire during the check. Its memory use does not grow with the length of the
+ * backed-up log.
  */
 final class ArchiveVerifier {
 
     private final boolean readContents;
     private final VerificationProgress progress;
 
-    /** By object key, because several timelines may inherit the same object. */
+    /** The problems found, by object key. An object that several timelines share is thus reported only once. */
     private final Map<String, VerificationReport.Problem> problems = new LinkedHashMap<>();
 
     private long unlistedProblems;
@@ -66,7 +67,7 @@ final class ArchiveVerifier {
                 + last.time();
     }
 
-    /** The check of one timeline, including the objects that it inherits. */
+    /** The check of one timeline, including the objects that it shares with the timelines that it branched off. */
     private final class TimelineCheck {
         private final Timeline timeline;
         private final JournalHead head;
@@ -121,7 +122,8 @@ final class ArchiveVerifier {
             Journal journal = timeline.journal();
             String affects = "no data, but a loss of the newest journal records would go unnoticed";
             List<Long> markers = journal.markers();
-            // A directory listing can miss both markers while a writer replaces one with the next.
+            // List again before reporting. The writer creates a new head marker and then deletes the old one, and a
+            // concurrent directory listing can miss both.
             if (markers.isEmpty()
                     && journal.markers().isEmpty()
                     && timeline.refresh().number() == head.number()) {
@@ -137,7 +139,10 @@ final class ArchiveVerifier {
             }
         }
 
-        /** Checks the records and chunks of a section, and returns the last position that an intact record names. */
+        /**
+         * Checks a range of journal records, and the chunks of log entries that they list. Returns the last log
+         * position that an intact record covers.
+         */
         private LogPosition checkSection(JournalSection section, LogPosition start) throws IOException {
             Journal journal = timeline.journal().of(section);
             VerifiedStore.Listing chunks = store.list(journal.layout().directory(TimelineLayout.LOG));
@@ -177,7 +182,10 @@ final class ArchiveVerifier {
             return position;
         }
 
-        /** Reports consecutive damaged records, which lie between two positions that intact records name. */
+        /**
+         * Reports a run of damaged journal records. {@code before} and {@code after} are the log positions that the
+         * intact records on either side give.
+         */
         private void reportRecords(
                 List<DamagedObjectException> damaged, JournalSection section, LogPosition before, LogPosition after)
                 throws IOException {
@@ -186,7 +194,8 @@ final class ArchiveVerifier {
             }
             timeline.refresh();
             LogPosition last = clip(after, section);
-            // A reader cannot pass a damaged record, even one without chunks. A restore can start after it.
+            // A restore cannot read across a damaged journal record, even if that record lists no log entries. It can
+            // still start from a checkpoint after the record.
             lose(before, last);
             for (DamagedObjectException damage : damaged) {
                 if (isLive(section, TimelineLayout.numberOf(damage.key()).orElseThrow())) {
@@ -291,7 +300,10 @@ final class ArchiveVerifier {
             }
         }
 
-        /** Adds a range to the lost entries. Adjacent ranges are merged, and so are all ranges past a limit. */
+        /**
+         * Records that a range of log entries is unreadable. Adjacent ranges are merged. Once the list is full, every
+         * new range is merged into the last one.
+         */
         private void lose(LogPosition previous, LogPosition last) {
             int newest = lost.size() - 1;
             if (newest >= 0
@@ -299,14 +311,15 @@ final class ArchiveVerifier {
                             || newest >= VerificationReport.PROBLEMS_MAX)) {
                 lost.set(newest, new Gap(lost.get(newest).last(), last));
             } else {
-                // A restore to the very millisecond of that entry would have to look at the next, which is lost.
+                // End the restorable period 1 ms before the last readable entry. A restore to exactly that entry's time
+                // would need the next entry, which may have the same time but is unreadable.
                 LogPosition end = new LogPosition(
                         previous.index(), previous.term(), previous.timeMillis() - 1, previous.payloadCrc());
                 lost.add(new Gap(end, last));
             }
         }
 
-        /** Limits a position to the entries that this timeline takes from a section. */
+        /** Returns the position, or the section's last log index if the position lies beyond it. */
         private LogPosition clip(LogPosition position, JournalSection section) {
             return position.index() <= section.lastIndex()
                     ? position

@@ -5,11 +5,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Everything about a timeline except its chunks. A journal record that changes the catalog holds a complete copy, so a
- * reader needs only the newest such record.
+ * The metadata of a backup timeline: everything except the list of its chunks of log entries. A journal record that
+ * changes the catalog holds a complete copy, so a reader needs only the newest such record.
  *
- * @param retained where the retained entries begin
- * @param checkpoints in ascending order of their index; the chunks that each one needs are all retained
+ * @param retained where the unexpired log entries begin
+ * @param checkpoints the checkpoints in ascending order of their index; the log entries that they need have not expired
  */
 record Catalog(
         Origin origin,
@@ -19,18 +19,20 @@ record Catalog(
         Optional<UserTable> users,
         Optional<Seal> seal) {
 
-    /** The facts that never change. */
+    /** The properties of a timeline that are fixed when it is created. */
     record Origin(TimelineOwner owner, long createdMillis, Optional<ForkPoint> parent) {}
 
     /**
-     * @param start the entry before the first retained entry
+     * Where the unexpired part of a backup timeline begins.
+     *
+     * @param start the log entry before the first unexpired entry
      * @param chunkBytesBefore the value of {@link JournalRecord#chunkBytes()} at {@code start}
-     * @param ancestors the sections of other timelines that hold the oldest entries, oldest first
-     * @param firstRecord the first live record of this timeline's own journal
+     * @param ancestors the parts of earlier timelines that hold this timeline's oldest entries, oldest first
+     * @param firstRecord the first unexpired record of this timeline's own journal
      */
     record Retained(LogPosition start, long chunkBytesBefore, List<JournalSection> ancestors, long firstRecord) {}
 
-    /** The newest user table, and the log index at which it was read. */
+    /** The newest backed-up copy of the cluster's user accounts, and the log index at which it was taken. */
     record UserTable(long index, ObjectRef object) {}
 
     Catalog withGap(Gap gap) {

@@ -1,12 +1,12 @@
 package io.argosy.archive;
 
 /**
- * A copy of the state machine at one log index. It holds no queued message bodies, so a restore also needs the entries
- * from {@code neededFromIndex} up to that index.
+ * A snapshot of the state machine at one log index. Message bodies are in the log and not in the snapshot, so a restore
+ * also needs the log entries from {@code neededFromIndex} up to the snapshot's index.
  *
  * @param position the last entry that the state includes
  * @param sizeBytes the total size of the checkpoint's files
- * @param addedBytes the size of the pieces that it does not share with the preceding checkpoint
+ * @param addedBytes the size of the data that this checkpoint does not share with the preceding one
  */
 public record Checkpoint(
         LogPosition position, long neededFromIndex, long sizeBytes, long addedBytes, ObjectRef manifest) {

@@ -40,7 +40,7 @@ public final class CheckpointUpload {
     private long uploadedBytes;
     private Optional<ObjectRef> manifest = Optional.empty();
 
-    /** @param base the checkpoint whose pieces may be reused */
+    /** @param base an earlier checkpoint; file pieces that it has already stored are not uploaded again */
     CheckpointUpload(
             VerifiedStore store,
             TimelineLayout layout,
@@ -74,7 +74,10 @@ public final class CheckpointUpload {
         }
     }
 
-    /** Uploads the next piece, or finally the manifest. Returns false once the checkpoint can be committed. */
+    /**
+     * Uploads the next piece of a file or, after the last piece, the manifest that lists them. Returns false when the
+     * upload is complete.
+     */
     public boolean uploadNext() throws IOException {
         Path file = remainingFiles.peekFirst();
         if (file == null) {

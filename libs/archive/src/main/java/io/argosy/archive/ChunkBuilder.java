@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects consecutive log entries for one chunk. Not thread-safe. */
+/** Collects consecutive log entries for one chunk, which is uploaded as one backup object. Not thread-safe. */
 public final class ChunkBuilder {
 
     /** The size at which a chunk is full. The entry that reaches this size still belongs to the chunk. */
@@ -18,7 +18,7 @@ public final class ChunkBuilder {
     private LogPosition last;
     private int sizeBytes;
 
-    /** Starts a chunk that follows an entry: the last one of the journal, or of the preceding chunk. */
+    /** Starts an empty chunk whose first log entry will be the one after {@code previous}. */
     public ChunkBuilder(LogPosition previous) {
         this.previous = previous;
         this.last = previous;

@@ -6,7 +6,10 @@ import java.util.Deque;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 
-/** Walks through the chunks of one journal section in index order, and checks the hash chain. Not thread-safe. */
+/**
+ * Finds the backup objects (chunks) that hold given log entries, by reading a range of journal records in order. Checks
+ * that each record contains the hash of its predecessor. Not thread-safe.
+ */
 final class ChunkCursor {
 
     private static final int READ_AHEAD_RECORDS = 8;
@@ -16,7 +19,7 @@ final class ChunkCursor {
     private final Deque<Download<JournalRecord>> downloads = new ArrayDeque<>();
     private JournalRecord record;
 
-    /** Positions the cursor at the record that holds an entry. */
+    /** Positions the cursor at the journal record that covers the given log index. */
     ChunkCursor(Journal journal, JournalSection section, long index, Executor executor) throws IOException {
         this.journal = journal.of(section);
         this.executor = executor;
@@ -28,10 +31,11 @@ final class ChunkCursor {
     }
 
     /**
-     * Returns the chunk that holds an entry. The index must not be lower than in the previous call. The cursor must
-     * not be used again after an exception.
+     * Returns the chunk that holds the log entry with this index. The index must not be lower than in the previous
+     * call. The cursor must not be used again after an exception.
      *
-     * @param section the current extent of the section, which must hold the entry
+     * @param section the range of journal records to search, which must cover the entry; it may have grown since the
+     *     last call
      */
     ChunkRef chunkOf(long index, JournalSection section) throws IOException {
         while (record.last().index() < index && record.number() < section.lastRecord()) {

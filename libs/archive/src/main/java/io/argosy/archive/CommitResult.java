@@ -6,7 +6,7 @@ public enum CommitResult {
     COMMITTED,
     /**
      * The journal has records that the caller has not seen, possibly from its own earlier attempt. The caller must
-     * check that the last entry of the new head matches its log, and continue from there.
+     * check that the journal's last log entry matches its own log, and then continue after that entry.
      */
     CONFLICT,
     /** The timeline is sealed and accepts no more records. */

@@ -35,7 +35,10 @@ public final class DirectoryStore implements ObjectStore {
     /** The age at which a temporary file is taken to be left over from a crash. */
     private static final Duration ABANDONED_AFTER = Duration.ofDays(1);
 
-    /** No segment starts with a dot, so a key cannot leave the root or name a temporary file. */
+    /**
+     * The valid object keys. No path segment may start with a dot, so a key cannot leave the root directory or name a
+     * temporary file.
+     */
     private static final Pattern KEY = Pattern.compile("([^./\\\\][^/\\\\]*(/|$))*");
 
     private final Path root;
@@ -66,7 +69,7 @@ public final class DirectoryStore implements ObjectStore {
                     deleteAbandoned(incoming, Files.getLastModifiedTime(temporary));
                 }
                 boolean created = link(file, temporary);
-                // Also if the file exists: the process that linked it may have crashed before its own fsync.
+                // Sync even if the file already existed: the process that created it may have crashed before syncing.
                 LocalFiles.syncDirectory(directory);
                 return created;
             } finally {
@@ -138,7 +141,7 @@ public final class DirectoryStore implements ObjectStore {
         return root.resolve(key);
     }
 
-    /** Returns the lowest keys after a key, with memory for no more than {@code limit} of them. */
+    /** Returns the first {@code limit} keys after {@code afterKey}, without holding the whole listing in memory. */
     private SortedSet<String> firstKeys(String directory, String afterKey, int limit) throws IOException {
         TreeSet<String> keys = new TreeSet<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(pathOf(directory))) {
@@ -208,7 +211,9 @@ public final class DirectoryStore implements ObjectStore {
         }
     }
 
-    /** The message of an {@code AccessDeniedException} is only a path. */
+    /**
+     * Adds "permission denied" to the error, because the message of an {@code AccessDeniedException} is only a path.
+     */
     private static IOException permissionDenied(AccessDeniedException cause) {
         return new IOException("permission denied: " + cause.getFile(), cause);
     }

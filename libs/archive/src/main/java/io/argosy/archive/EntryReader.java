@@ -31,7 +31,10 @@ public final class EntryReader {
     /** Every archived entry has been read, and no more will follow. */
     public record Sealed(Seal seal) implements Result {}
 
-    /** The next entry is in a gap or has expired. Reading can continue only from a later checkpoint. */
+    /**
+     * The backup does not contain the next entry, because it expired or was never uploaded. A restore can continue only
+     * from a later checkpoint.
+     */
     public record Unavailable(long index) implements Result {}
 
     /** A chunk that is being downloaded, and the index range to take from it. */
@@ -42,7 +45,7 @@ public final class EntryReader {
     private final Executor executor;
     private final Deque<Pending> pending = new ArrayDeque<>();
     private @Nullable ChunkCursor cursor;
-    /** The first entry that is neither returned nor pending. */
+    /** The index of the first log entry whose download has not been started. */
     private long requestIndex;
 
     EntryReader(Timeline timeline, long fromIndex, long toIndex, Executor executor) {
@@ -52,7 +55,10 @@ public final class EntryReader {
         this.executor = executor;
     }
 
-    /** Returns the next entries, or why there are none. At the end of the known entries, it polls the store once. */
+    /**
+     * Returns the next log entries, or the reason why there are none. If all known entries have been read, it first
+     * checks the object store once for newer ones.
+     */
     public Result next() throws IOException {
         try {
             return read();

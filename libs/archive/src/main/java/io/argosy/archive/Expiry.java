@@ -8,16 +8,20 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Decides what a timeline still needs, and deletes the rest.
+ * Decides which objects a backup timeline still needs, and deletes the others.
  *
- * <p>Deletion uses no clock. The key of an object contains a log index or a record number, and the journal accepts only
- * increasing ones. An unlisted object whose number the journal has passed can therefore never be committed.
+ * <p>An object that the journal does not list may be an upload that is about to be committed. No clock is needed to
+ * tell such uploads from garbage. Each object's key contains a log index or a record number, and the journal accepts
+ * these only in increasing order. Once the journal has passed that number, the object can never be committed.
  */
 final class Expiry {
 
     private Expiry() {}
 
-    /** Returns the catalog that keeps the newest checkpoint at or before the cutoff, and everything later. */
+    /**
+     * Returns the catalog without its expired parts. It keeps the newest checkpoint at or before the cutoff, all later
+     * checkpoints, and the log entries that they need.
+     */
     static Catalog plan(Journal journal, JournalHead head, long cutoffMillis) throws IOException {
         List<Checkpoint> kept = head.checkpoints();
         while (kept.size() > 1 && kept.get(1).position().timeMillis() <= cutoffMillis) {
@@ -26,7 +30,7 @@ final class Expiry {
         if (kept.size() == head.checkpoints().size()) {
             return head.catalog();
         }
-        // The entry before the first needed one is kept too, because a restored log starts with its term.
+        // Also keep the entry before the first needed one, because a restored Raft log must know that entry's term.
         long keepIndex =
                 kept.stream().mapToLong(Checkpoint::neededFromIndex).min().orElseThrow() - 1;
         if (keepIndex <= head.start().index()) {
@@ -47,7 +51,8 @@ final class Expiry {
     }
 
     static int deleteGarbage(Journal journal, JournalHead head, int objectsMax) throws IOException {
-        // An older marker could name a record that is about to be deleted.
+        // First update the marker that points readers to the newest journal record. An outdated marker could point to a
+        // record that is about to be deleted.
         journal.moveMarkerTo(head.number());
         Sweep sweep = new Sweep(journal, objectsMax);
         sweep.deleteUpTo(TimelineLayout.JOURNAL, head.catalog().retained().firstRecord() - 1, Set.of());
@@ -87,7 +92,9 @@ final class Expiry {
             this.objectsMax = objectsMax;
         }
 
-        /** Deletes the objects of a directory that are not live, until one has a higher number. */
+        /**
+         * Deletes the objects of one kind whose key has a number up to {@code numberMax}, except those in {@code live}.
+         */
         void deleteUpTo(String kind, long numberMax, Set<String> live) throws IOException {
             VerifiedStore.Listing listing =
                     journal.store().list(journal.layout().directory(kind));

@@ -46,7 +46,9 @@ public final class InMemoryStore implements ObjectStore {
         T run();
     }
 
-    /** Also the lock of {@link #delayed}. Both are shared with the views of this store. */
+    /**
+     * The stored objects, shared with all views of this store. This map is also the lock that guards {@link #delayed}.
+     */
     private final NavigableMap<String, byte[]> objects;
 
     private final Deque<Runnable> delayed;
@@ -62,7 +64,7 @@ public final class InMemoryStore implements ObjectStore {
         this.faults = faults;
     }
 
-    /** Returns a view of the same objects that has its own faults. */
+    /** Returns a store that shares its objects with this one, but injects faults by its own policy. */
     public InMemoryStore withFaults(FaultPolicy policy) {
         return new InMemoryStore(objects, delayed, policy);
     }

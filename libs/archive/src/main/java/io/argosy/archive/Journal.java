@@ -10,15 +10,17 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
- * Reads and writes the records of one timeline's journal.
+ * Reads and writes the journal of one backup timeline: the numbered records that list which objects belong to the
+ * backup.
  *
- * <p>After each record, the writer creates a <em>head marker</em> with the same number and then deletes the older
- * markers. The marker lets a reader find the newest record without listing the journal, and shows if that record has
- * been deleted. A crash may leave the marker behind the journal, so readers also look for the records after it.
+ * <p>After each record, the writer creates a <em>head marker</em>, an empty object with the record's number, and
+ * deletes the older markers. A reader uses the marker to find the newest record without listing the journal, and to
+ * notice if that record has been deleted. After a crash the marker may be outdated, so readers also look for later
+ * records.
  */
 final class Journal {
 
-    /** The number of consecutive damaged records that a search passes over. */
+    /** The maximum number of consecutive damaged records that a search skips before it fails. */
     private static final int DAMAGED_RECORDS_MAX = 64;
 
     private final VerifiedStore store;
@@ -46,12 +48,18 @@ final class Journal {
         return store.create(layout.record(record.number()), record.encode());
     }
 
-    /** Creates the head marker of an existing record, or marker 0 before the first record. */
+    /**
+     * Creates a head marker, an empty object that tells readers the number of the newest record. The number is 0 before
+     * the first record is written.
+     */
     void mark(long number) throws IOException {
         store.create(layout.headMarker(number), ByteBuffer.allocate(0));
     }
 
-    /** Makes sure that a record or a later one has a head marker, and deletes the older markers. */
+    /**
+     * Advances the head marker, which tells readers the number of the newest record, to at least {@code number}.
+     * Deletes the markers with lower numbers.
+     */
     void moveMarkerTo(long number) throws IOException {
         List<Long> markers = markers();
         if (markers.stream().noneMatch(marker -> marker >= number)) {
@@ -84,7 +92,10 @@ final class Journal {
                 .orElseThrow(() -> new DamagedObjectException(layout.record(number), DamagedObjectException.MISSING));
     }
 
-    /** Throws unless a record was written as the successor of another record. */
+    /**
+     * Throws unless {@code next} contains the hash of {@code previous}, which proves that it was written as its
+     * successor.
+     */
     void checkChain(JournalRecord previous, JournalRecord next) throws DamagedObjectException {
         if (!next.previousHash().equals(previous.hash())) {
             throw chainBroken(previous.number(), next.number());
@@ -104,7 +115,7 @@ final class Journal {
                 checkNotExpired();
                 return readHeadFrom(hint, known);
             } catch (DamagedObjectException e) {
-                // If the journal has grown meanwhile, the record may have expired.
+                // A missing record may just have expired while the journal grew. If it has grown, try again.
                 long newHint = newestNumberHint();
                 if (newHint <= hint) {
                     checkNotExpired();
@@ -120,9 +131,9 @@ final class Journal {
     }
 
     /**
-     * Returns the first record of a section whose last entry fulfils a condition, by binary search. The condition must
-     * hold for the last record, and for every record after one for which it holds. Damaged records fail the search
-     * only if the result may be one of them.
+     * Finds, by binary search, the first record in the section whose last log entry satisfies the condition. Once the
+     * condition is true for a record, it must be true for all later ones. It must be true for the section's last
+     * record. A damaged record fails the search only if it could be the result.
      */
     JournalRecord search(JournalSection section, Predicate<LogPosition> condition) throws IOException {
         long low = section.firstRecord();
@@ -190,7 +201,10 @@ final class Journal {
                 .orElseThrow(() -> chainBroken(holder.number(), record.number()));
     }
 
-    /** Returns the newest marker, or the newest record if the markers have been deleted, or 0. */
+    /**
+     * Returns the record number from which to look for the end of the journal. This is the number of the newest head
+     * marker or, if the markers were deleted, of the newest listed record. Returns 0 if there is neither.
+     */
     private long newestNumberHint() throws IOException {
         List<Long> markers = markers();
         if (!markers.isEmpty()) {

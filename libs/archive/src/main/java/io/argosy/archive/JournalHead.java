@@ -46,12 +46,12 @@ public final class JournalHead {
         return record.writtenMillis();
     }
 
-    /** Returns the entry before the first retained entry. */
+    /** Returns the position just before the oldest log entry that has not expired from the backup. */
     public LogPosition start() {
         return catalog.retained().start();
     }
 
-    /** Returns the entry after which the next chunk must begin. */
+    /** Returns the last log entry that the backup covers. The next upload must continue after it. */
     public LogPosition last() {
         return record.last();
     }
@@ -70,7 +70,7 @@ public final class JournalHead {
         return catalog.checkpoints();
     }
 
-    /** Returns the log index of the newest archived user table, or empty if there is none. */
+    /** Returns the log index at which the cluster's user accounts were last backed up, or empty if they never were. */
     public OptionalLong usersIndex() {
         return catalog.users().stream().mapToLong(Catalog.UserTable::index).findFirst();
     }
@@ -103,7 +103,10 @@ public final class JournalHead {
         return "timeline " + timeline + " at record " + number() + ", entry " + last().index();
     }
 
-    /** Returns the periods that some checkpoints make restorable if the entries of some gaps are missing. */
+    /**
+     * Returns the periods that can be restored from the given checkpoints, if the log entries in the given gaps are
+     * missing.
+     */
     List<RestorablePeriod> periods(List<Checkpoint> checkpoints, List<Gap> gaps) {
         List<RestorablePeriod> periods = new ArrayList<>();
         long coveredIndex = -1;
@@ -117,7 +120,7 @@ public final class JournalHead {
         return periods;
     }
 
-    /** Returns whether no entry of an index range is expired, in a gap or yet to be archived. */
+    /** Returns whether the backup contains every log entry from {@code fromIndex} to {@code toIndex}, inclusive. */
     boolean holds(long fromIndex, long toIndex, List<Gap> gaps) {
         return fromIndex > start().index()
                 && toIndex <= last().index()
@@ -126,7 +129,7 @@ public final class JournalHead {
                                 && gap.resumeAfter().index() >= fromIndex);
     }
 
-    /** Returns the last entry before the first gap that follows an index, or the last entry of the timeline. */
+    /** Returns the last log entry that can be read from the given index onward without crossing a gap. */
     LogPosition endOfRun(long index, List<Gap> gaps) {
         return gaps.stream()
                 .map(Gap::last)
@@ -135,14 +138,17 @@ public final class JournalHead {
                 .orElse(last());
     }
 
-    /** Returns the inherited sections, followed by the section of this timeline's own journal. */
+    /**
+     * Returns the ranges of journal records that make up this timeline: first those of the timelines that it branched
+     * off, then its own.
+     */
     List<JournalSection> sections() {
         List<JournalSection> sections = new ArrayList<>(catalog.retained().ancestors());
         sections.add(new JournalSection(timeline, catalog.retained().firstRecord(), number(), last().index()));
         return sections;
     }
 
-    /** Returns the section that holds an entry, which must not be after {@link #last()}. */
+    /** Returns the range of journal records that covers a log index. The index must not be after {@link #last()}. */
     JournalSection sectionOf(long index) {
         return sections().stream()
                 .filter(section -> index <= section.lastIndex())

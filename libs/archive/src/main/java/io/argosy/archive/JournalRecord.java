@@ -5,14 +5,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One record of a journal. It commits either chunks or a new catalog. The index and the time of {@code last} never
- * decrease from one record to the next, so a reader finds an entry by binary search.
+ * One record of a backup's journal. It either adds uploaded chunks of log entries to the backup, or replaces the
+ * backup's metadata (the catalog). The index and time of {@code last} never decrease from one record to the next, so a
+ * reader can find a log entry by binary search.
  *
  * @param previousHash the hash of the preceding record, or zeros in record 1
- * @param writtenMillis the writer's clock
- * @param last the last entry that this or an earlier record covers
- * @param chunkBytes the stored size of all chunks up to and including this record, also of expired chunks
- * @param catalogNumber the newest earlier record that holds a catalog, or 0 in record 1
+ * @param writtenMillis when the record was written, by the writer's clock
+ * @param last the last log entry that this or an earlier record covers
+ * @param chunkBytes the total stored size of the chunks of this and all earlier records, including expired chunks
+ * @param catalogNumber the number of the newest earlier record that holds a catalog, or 0 in record 1
  * @param catalogHash the hash of that record
  */
 record JournalRecord(

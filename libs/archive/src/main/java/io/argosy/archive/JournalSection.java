@@ -3,10 +3,11 @@ package io.argosy.archive;
 import java.util.UUID;
 
 /**
- * The live records of one journal, as a timeline reads them. A timeline consists of one section for each ancestor that
- * it inherits from, followed by the section of its own journal.
+ * A range of unexpired records in the journal of one backup timeline. A timeline that branched off others reads one
+ * section from each of those ancestors, and then a section of its own journal.
  *
- * @param lastIndex the last entry to take from this section; an ancestor's later entries belong to another history
+ * @param lastIndex the last log entry to take from this section; an ancestor's later entries were written after the
+ *     branch point
  */
 record JournalSection(UUID timeline, long firstRecord, long lastRecord, long lastIndex) {
 

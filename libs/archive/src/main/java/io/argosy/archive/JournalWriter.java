@@ -17,8 +17,9 @@ import java.util.OptionalLong;
 public final class JournalWriter {
 
     /**
-     * How long a writer relies on its view of the journal. After a longer pause, the next record number may have been
-     * used by another writer and expired, so that creating it would succeed although the journal is far ahead.
+     * If this writer has been idle for longer than this, it reads the journal again before it appends. Meanwhile
+     * another writer may have used the next record number, and that record may have expired. Creating the record again
+     * would then succeed instead of revealing the conflict.
      */
     private static final long HEAD_TRUSTED_MILLIS = 60_000;
 
@@ -27,10 +28,15 @@ public final class JournalWriter {
     private final VerifiedStore store;
     private final TimelineLayout layout;
 
-    /** The caller's time when a commit last read or wrote the head. Empty at first, and after a failed write. */
+    /**
+     * When a commit last read or wrote the newest journal record, by the caller's clock. Empty before the first commit
+     * and after a failed write.
+     */
     private OptionalLong headCheckedMillis = OptionalLong.empty();
 
-    /** The record whose head marker this writer has created as the only one, or 0. */
+    /**
+     * The record number in the head marker (the pointer to the newest record) that this writer created last; 0 if none.
+     */
     private long markedNumber;
 
     JournalWriter(Timeline timeline) {
@@ -83,10 +89,11 @@ public final class JournalWriter {
     }
 
     /**
-     * Records that the entries after {@code head().last()}, up to and including {@code resumeAfter}, will never be
-     * archived. The result is a conflict if the journal has already reached that index.
+     * Records a gap: the log entries after {@code head().last()}, up to and including {@code resumeAfter}, will never
+     * be backed up. Returns a conflict if the backup has already reached that index.
      *
-     * @param resumeAfter its time must not be earlier than the real time of that entry; the state's current time will do
+     * @param resumeAfter the last missing entry. If its time is unknown, a later time may be given, but not an earlier
+     *     one.
      */
     public synchronized CommitResult commitGap(LogPosition resumeAfter, long nowMillis) throws IOException {
         return commit(nowMillis, head -> {
@@ -116,7 +123,7 @@ public final class JournalWriter {
             throw new IllegalArgumentException(
                     "checkpoint at " + index + " that needs entries from " + neededFromIndex);
         }
-        // An inherited checkpoint is no base: its pieces are deleted with the ancestor.
+        // Do not reuse the pieces of a checkpoint from a parent timeline, because they are deleted with that timeline.
         Optional<Checkpoint> base = newestCheckpoint(head())
                 .filter(newest -> reusePieces && newest.manifest().key().startsWith(layout.root()));
         long neededFrom = Math.min(neededFromIndex, index + 1);
@@ -124,8 +131,8 @@ public final class JournalWriter {
     }
 
     /**
-     * Commits an uploaded checkpoint. It is rejected if the journal lacks an entry that it needs, if a newer checkpoint
-     * exists, or if the checkpoint whose pieces it reuses has expired.
+     * Adds an uploaded checkpoint to the backup. The checkpoint is rejected in three cases: the backup lacks a log
+     * entry that it needs, a newer checkpoint exists, or it reuses data of a checkpoint that has expired.
      */
     public synchronized CommitResult commitCheckpoint(CheckpointUpload upload, long nowMillis) throws IOException {
         return commit(nowMillis, head -> {
@@ -144,14 +151,15 @@ public final class JournalWriter {
     }
 
     /**
-     * Stores the user table as of a log index, unless it is unchanged. It is rejected if the journal has a newer table.
+     * Backs up the cluster's user accounts as of a log index, unless they are unchanged. The call is rejected if the
+     * backup already has a newer version of them.
      */
     public synchronized CommitResult commitUsers(long index, ByteBuffer table, long nowMillis) throws IOException {
         List<ByteBuffer> content = List.of(table);
         Sha256 hash = Sha256.of(content);
         return commit(nowMillis, head -> {
             Optional<Catalog.UserTable> current = head.catalog().users();
-            // The fingerprint also differs after a key rotation.
+            // The fingerprint also depends on the encryption key, so the table is stored again after a key rotation.
             if (current.isPresent() && current.get().object().key().endsWith(store.fingerprint(hash))) {
                 return CommitResult.COMMITTED;
             }
@@ -164,8 +172,8 @@ public final class JournalWriter {
     }
 
     /**
-     * Removes from the catalog everything that no restore to the cutoff or a later time needs. The newest checkpoint
-     * always stays. {@link #deleteGarbage} then deletes the objects.
+     * Marks as expired everything that is needed only to restore a time before the cutoff. The newest checkpoint always
+     * stays. {@link #deleteGarbage} then deletes the expired objects.
      */
     public synchronized CommitResult commitExpiry(long cutoffMillis, long nowMillis) throws IOException {
         return commit(nowMillis, head -> {
@@ -175,8 +183,8 @@ public final class JournalWriter {
     }
 
     /**
-     * Deletes expired objects, and uploads that can no longer be committed. This is safe with an outdated head, so it
-     * needs no leadership.
+     * Deletes expired objects, and uploads that can no longer be committed. This is safe even if this writer's view of
+     * the journal is outdated, so the caller need not be the Raft leader.
      *
      * @return the number of deleted objects; if it equals {@code objectsMax}, there may be more
      */

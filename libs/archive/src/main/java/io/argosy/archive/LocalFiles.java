@@ -10,7 +10,10 @@ import java.nio.file.Path;
 /** Reads and writes byte ranges of local files. */
 final class LocalFiles {
 
-    /** The JDK copies a heap buffer through a direct buffer of the same size, which the thread then keeps. */
+    /**
+     * The maximum size of one read or write call. The JDK copies a heap buffer through a direct buffer of the same size
+     * and caches that buffer per thread, so large calls would tie up native memory.
+     */
     private static final int TRANSFER_BYTES_MAX = 256 << 10;
 
     private LocalFiles() {}

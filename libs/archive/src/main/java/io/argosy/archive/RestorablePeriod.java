@@ -1,4 +1,7 @@
 package io.argosy.archive;
 
-/** A period in which every entry can be the end of a restore. It runs from a checkpoint to a gap or the last entry. */
+/**
+ * A period to any point of which the backup can be restored. It starts at a checkpoint, and ends at the next gap in the
+ * backed-up log or at the last backed-up entry.
+ */
 public record RestorablePeriod(LogPosition from, LogPosition to) {}

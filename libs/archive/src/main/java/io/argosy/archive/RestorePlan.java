@@ -1,8 +1,9 @@
 package io.argosy.archive;
 
 /**
- * The work of one restore: install the checkpoint, append the entries after {@code previous} up to and including
- * {@code end}, and apply those after the checkpoint.
+ * The steps of one restore. First, install the checkpoint. Then append the log entries after {@code previous}, up to
+ * and including {@code end}. Apply only those that are newer than the checkpoint; the older ones just supply message
+ * bodies.
  *
  * @param previous the entry before {@code checkpoint.neededFromIndex()}
  */

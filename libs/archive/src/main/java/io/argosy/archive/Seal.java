@@ -4,7 +4,8 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * Ends a timeline. No journal record can follow a seal, so it fences the timeline's owner.
+ * The final record of a backup timeline. Nothing can be appended after it, so it locks out the broker group that was
+ * writing the timeline.
  *
  * @param successorGroupUuid the broker group that wrote the seal
  */
@@ -12,11 +13,14 @@ public record Seal(Reason reason, UUID successorGroupUuid, long timeMillis) {
 
     /** Why a timeline was sealed. The codes are stored. */
     public enum Reason {
-        /** A restored broker group or a standby has replaced the owner. */
+        /** A restored or standby broker group has replaced the broker group that wrote the timeline. */
         TAKE_OVER(1),
-        /** The owner was forcibly recovered and continues in a new recovery epoch. */
+        /** The broker group that wrote the timeline went through a forced recovery, and continues in a new timeline. */
         RECOVERY(2),
-        /** The owner has begun a new timeline. Another writer stops archiving, but is not replaced. */
+        /**
+         * The backup was restarted in a new timeline. A broker group that still writes the old timeline stops its
+         * backup, but keeps serving clients.
+         */
         RESET(3);
 
         private final int code;

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads one history of a broker group, including the part that it inherits from its ancestors. Methods use the state
- * as of the last {@link #refresh()}. Thread-safe.
+ * Reads one timeline of a backup: a continuous history of a broker group's Raft log. This includes the entries that it
+ * shares with the timelines that it branched off. Methods use the state as of the last {@link #refresh()}. Thread-safe.
  */
 public final class Timeline {
 
@@ -98,7 +98,8 @@ public final class Timeline {
         if (!now.holds(index + 1, index + 1, now.gaps())) {
             return now.endOfRun(index, now.gaps());
         }
-        // A restore needs the chunk of the following entry anyway, whereas the chunk before it may be damaged.
+        // Get the position from the chunk that holds the next entry. A restore needs that chunk anyway, and should not
+        // fail because an earlier chunk is damaged.
         JournalSection section = now.sectionOf(index + 1);
         ChunkRef chunk = new ChunkCursor(journal, section, index + 1, Runnable::run).chunkOf(index + 1, section);
         return chunk.previous().index() == index
@@ -106,7 +107,10 @@ public final class Timeline {
                 : readChunk(chunk).positionAt(index);
     }
 
-    /** Returns the newest user table, whatever time is being restored. */
+    /**
+     * Returns the newest backed-up copy of the cluster's user accounts. A restore uses it even when it restores an
+     * earlier time.
+     */
     public Optional<ByteBuffer> newestUsers() throws IOException {
         Optional<Catalog.UserTable> users = refresh().catalog().users();
         while (users.isPresent()) {
@@ -198,10 +202,13 @@ public final class Timeline {
         return Optional.of(new RestorePlan(checkpoint.get(), previous, end));
     }
 
-    /** Returns the last entry that is not later than a time, in a period that ends later than that time. */
+    /**
+     * Returns the last log entry at or before {@code timeMillis}, which must be earlier than the time of
+     * {@code periodEnd}.
+     */
     private LogPosition lastAtOrBefore(JournalHead now, LogPosition periodEnd, long timeMillis) throws IOException {
         for (JournalSection section : now.sections()) {
-            // An ancestor's journal continues past the fork, so the search also stops at the section's last index.
+            // A parent timeline may have entries after the branch point. Stop at the section's last index to skip them.
             long lastIndex = Math.min(section.lastIndex(), periodEnd.index());
             JournalRecord record = journal.of(section)
                     .search(section, last -> last.timeMillis() > timeMillis || last.index() >= lastIndex);

@@ -56,8 +56,9 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
     }
 
     /**
-     * Returns the number of a record or marker, the last index of a chunk, or the index of another object. Returns
-     * empty for a key that this class did not produce.
+     * Returns the number in an object's key. This is the record number for a journal record or head marker, the last
+     * log index for a chunk, and the log index for any other object. Returns empty for a key that this class did not
+     * produce.
      */
     static OptionalLong numberOf(String key) {
         Matcher numbers = NUMBERS.matcher(key);

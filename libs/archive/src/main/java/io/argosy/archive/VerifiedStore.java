@@ -8,7 +8,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/** Stores content in an {@link Envelope}, and returns only content that passes every check. */
+/**
+ * Wraps an object store. Writes each object in an {@link Envelope}, which adds integrity checks and optional
+ * encryption, and verifies each object that it reads.
+ */
 final class VerifiedStore {
 
     static final int LIST_PAGE = 10_000;
@@ -46,7 +49,10 @@ final class VerifiedStore {
         return put(keyPrefix, content, Sha256.of(content));
     }
 
-    /** Returns a name for content that depends on the newest encryption key, and so does not reveal the hash. */
+    /**
+     * Returns the part of an object's key that identifies its content. It is derived from the content's hash and the
+     * newest encryption key, so the keys of an encrypted backup do not reveal the hash.
+     */
     String fingerprint(Sha256 hash) {
         return HexFormat.of().formatHex(keys.newest().derive("name", hash.bytes()), 0, 16);
     }

@@ -25,13 +25,13 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Restores a stopped development cluster from its own backup. The replicas are restored in the subdirectory
- * {@code restoring}, which is renamed to {@code restored} when all are promoted. Only then do they replace the old
- * replicas, so a rejected time changes nothing, and an interrupted restore can be repeated.
+ * Restores a stopped development cluster from its own backup. The new replicas are built in the subdirectory
+ * {@code restoring}, which is renamed to {@code restored} when all are complete. Only then do they replace the old
+ * replicas. A failed restore therefore changes nothing, and an interrupted one can be repeated.
  */
 final class DevRestore {
 
-    /** The subdirectory that keeps the replicas which the last restore replaced. */
+    /** The subdirectory to which a restore moves the old replicas' data. */
     static final String REPLACED = "before-restore";
 
     private static final String RESTORING = "restoring";
@@ -47,7 +47,8 @@ final class DevRestore {
     }
 
     /**
-     * Restores all broker groups to the given time. They take over the backup, which keeps the undone history too.
+     * Restores all broker groups to the given time. They then continue the same backup, in which the history after that
+     * time stays restorable.
      *
      * @param progress receives a line for the user when the replay has advanced
      * @throws ServerStartException if the time cannot be restored, or the cluster is running
@@ -99,7 +100,9 @@ final class DevRestore {
         }
     }
 
-    /** Waits until all replicas have reached the time, and returns why one of them cannot. */
+    /**
+     * Waits until all replicas have replayed the backup, or one has failed. Returns the reason for the failure, if any.
+     */
     private static Optional<String> awaitReplay(List<RestoringReplica> replicas, Consumer<String> progress) {
         int shownPercent = 0;
         while (true) {
@@ -135,7 +138,7 @@ final class DevRestore {
                 .findFirst();
     }
 
-    /** Moves promoted replicas into place, if a restore has left any. */
+    /** Replaces the old replicas' data directories with the restored ones, if a completed restore has left any. */
     void install() {
         Path restored = folder.resolve(RESTORED);
         try {

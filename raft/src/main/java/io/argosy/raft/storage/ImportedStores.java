@@ -19,7 +19,7 @@ public final class ImportedStores {
 
     private ImportedStores() {}
 
-    /** Returns whether the directory contains a store that has joined a group, without opening the store. */
+    /** Returns whether the directory contains a store that has joined a Raft group. Does not open the store. */
     public static boolean belongsToGroup(Disk disk, Path folder) throws IOException {
         return StoreIdentity.load(disk, folder).flatMap(StoreIdentity::adoption).isPresent();
     }

@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the journal of one timeline during one Raft term. The package documentation lists the phases. Methods run on
- * the backup's event loop unless noted.
+ * Runs the backup on the leader, for one Raft term and one timeline. A timeline is one history of the Raft log in the
+ * object store, and its journal lists the uploaded objects. The package documentation describes the session's phases.
+ * Methods run on the backup's event loop unless noted.
  */
 final class ArchiveSession {
 
@@ -43,12 +44,12 @@ final class ArchiveSession {
         DIVERGED
     }
 
-    /** The parts of a session that exist once the journal is open. */
+    /** The components that can be created only after the backup's journal has been opened. */
     private record OpenJournal(JournalWriter writer, CheckpointUploader checkpoints, BackupMaintenance maintenance) {}
 
     private final SessionContext context;
 
-    /** The replicated state when the session began, which is before it first read the journal. */
+    /** The replicated backup state at the start of this session, before it read anything from the object store. */
     private final BackupState initial;
 
     private final TimelineStarter starter;
@@ -71,7 +72,10 @@ final class ArchiveSession {
     private Optional<ReplaceClusterSettings> archivedUsers = Optional.empty();
     private Optional<String> divergence = Optional.empty();
 
-    /** During a hand-over, the index after which the broker group has acknowledged nothing. */
+    /**
+     * The log index that the backup must reach to complete a hand-over to a standby cluster. No later entry was
+     * acknowledged to a client. Empty until that index is known.
+     */
     private OptionalLong handOverIndex = OptionalLong.empty();
 
     private volatile BackupStatus status;
@@ -111,7 +115,6 @@ final class ArchiveSession {
         open.ifPresent(parts -> parts.checkpoints.abandon());
     }
 
-    // Opening and checking the journal.
 
     private void openJournal() {
         if (journal.isReady()) {
@@ -119,7 +122,10 @@ final class ArchiveSession {
         }
     }
 
-    /** Runs on the I/O executor, and returns the transition for the event loop. */
+    /**
+     * Opens the backup's journal, or creates it if the timeline is new. Runs on the I/O executor, and returns the step
+     * that the event loop must run next.
+     */
     private Runnable resumeOrBegin() throws IOException {
         Archive archive = context.environment.archive().open();
         BackupTimeline timeline = initial.timeline().orElseThrow();
@@ -159,13 +165,15 @@ final class ArchiveSession {
         if (isFenced(head)) {
             sealed();
         } else if (head.seal().isPresent()) {
-            // This replica's own broker group may have been reset. Then a later state ends this session.
+            // A backup reset has closed this timeline. If this broker group did the reset itself, applying that command
+            // ends this session. Otherwise a copy of the broker group did it.
             confirmThen(committedIndex -> diverged("a copy of this broker group has reset the backup"));
         } else if (head.number() < progress.recordNumber()) {
             diverged("the journal ends at record " + head.number() + ", but record " + progress.recordNumber()
                     + " was written: the store has lost objects");
         } else {
-            // The head was read before this confirmation, so a record of this broker group cannot be ahead of it.
+            // The journal was read before leadership is confirmed here. So if this broker group wrote the journal, its
+            // last entry cannot be above the confirmed commit index.
             confirmThen(committedIndex -> journal.run(
                     "compare the journal with the log", () -> matchesLog(head.last(), committedIndex), matches -> {
                         if (matches) {
@@ -210,7 +218,10 @@ final class ArchiveSession {
         journal.await("confirm the leadership", context.confirmLeadership(), action);
     }
 
-    /** Runs on the I/O executor. */
+    /**
+     * Returns whether the last entry in the backup is also a committed entry of the local Raft log. Runs on the I/O
+     * executor.
+     */
     private boolean matchesLog(LogPosition last, long committedIndex) {
         if (last.index() > committedIndex) {
             return false;
@@ -219,7 +230,8 @@ final class ArchiveSession {
             try {
                 return last.term() == context.dependencies.log().termAt(last.index());
             } catch (TrimmedException deleted) {
-                // Nothing is left to compare. Another writer would still be found at its next record.
+                // Retention has deleted the local entry, so assume a match. If another cluster writes to this backup,
+                // its next journal record will reveal that.
                 return true;
             }
         }
@@ -277,12 +289,12 @@ final class ArchiveSession {
         phase = Phase.DIVERGED;
     }
 
-    // Archiving.
 
     private void archive(OpenJournal parts, ChunkPipeline pipeline) {
         boolean handingOver = initial.mode() == BackupState.Mode.HANDING_OVER;
         pipeline.advance(handingOver || context.dependencies.retentionWaits().getAsBoolean());
-        // Expiry deletes objects, so it never runs while a checkpoint that may reuse them is under way.
+        // A checkpoint upload may reuse objects of an older checkpoint, and expiry deletes such objects. The two
+        // therefore never run at the same time.
         parts.checkpoints.advance(progress, !parts.maintenance.isExpiring());
         if (parts.checkpoints.isIdle()) {
             parts.maintenance.advance(progress, this::verified);
@@ -302,7 +314,10 @@ final class ArchiveSession {
         }
     }
 
-    /** Starts the most urgent request to the journal. Chunks come late, because under load there always are some. */
+    /**
+     * Starts the most urgent write to the backup's journal. Chunks of log entries have a low priority, because under
+     * load some are always waiting and would starve the other writes.
+     */
     private void writeJournal(OpenJournal parts, ChunkPipeline pipeline) {
         JournalWriter writer = parts.writer;
         ProgressReporter report = reporter.orElseThrow();
@@ -323,7 +338,7 @@ final class ArchiveSession {
                     () -> writer.commitUsers(index, users.get().encode(), context.millis()),
                     () -> archivedUsers = users);
         } else if (checkpoint.isPresent()) {
-            // One attempt, so that a checkpoint that cannot be committed does not hold up the chunks.
+            // Try only once, so that a checkpoint that cannot be committed does not block the backup of log entries.
             parts.checkpoints.finished();
             commit("commit a checkpoint", () -> writer.commitCheckpoint(checkpoint.get(), context.millis()), () -> {
                 parts.maintenance.requestExpiry();
@@ -341,7 +356,7 @@ final class ArchiveSession {
                 report.changed();
             });
         } else if (context.hasPassed(journalNanos, context.environment.config().interval())) {
-            // An idle broker group must find a seal too.
+            // Poll the journal even with nothing to write, to notice if another cluster has taken over the backup.
             long number = progress.recordNumber();
             commit(
                     "read the journal",
@@ -350,7 +365,12 @@ final class ArchiveSession {
         }
     }
 
-    /** @param done runs unless the journal turns out to have a record that this session has not checked */
+    /**
+     * Runs one request to the backup's journal on the I/O executor.
+     *
+     * @param done runs afterwards on the event loop. It is skipped if the journal has an unexpected new record, which
+     *     this session must check first.
+     */
     private void commit(String what, Callable<CommitResult> request, Runnable done) {
         JournalWriter writer = open.orElseThrow().writer;
         long number = progress.recordNumber();
@@ -359,7 +379,7 @@ final class ArchiveSession {
                 what,
                 () -> {
                     try {
-                        // A request that failed may still have read a newer head.
+                        // An earlier, failed request may have loaded newer journal records. Treat those as a conflict.
                         return Optional.of(writer.head().number() == number ? request.call() : CommitResult.CONFLICT);
                     } catch (ExpiredTimelineException e) {
                         return Optional.<CommitResult>empty();

@@ -21,14 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the backup while it is on and this replica leads, and reports its status on every replica. While backup is off,
- * it schedules nothing. Public methods are callable from any thread.
+ * Runs the continuous backup while it is enabled and this replica is the leader. Also reports the backup's status, on
+ * any replica. Schedules no work while the backup is disabled. Public methods are callable from any thread.
  */
 public final class Archiver implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Archiver.class);
 
-    /** How often a session looks for new entries and for tasks that are due. */
+    /** The interval at which the running backup checks for new log entries and for tasks that are due. */
     private static final long TICK_MILLIS = 100;
 
     /**
@@ -51,15 +51,15 @@ public final class Archiver implements AutoCloseable {
             LongSupplier nanoClock) {}
 
     /**
-     * The conditions under which a session is valid.
+     * Identifies a backup session. When either value changes, the running session is ended.
      *
-     * @param generation counts the changes of the backup's mode and timeline
+     * @param generation the number of times that the backup's mode or timeline has changed
      */
     private record SessionKey(long term, long generation) {}
 
     private record Running(SessionKey key, ArchiveSession session) {}
 
-    /** The replicated state, and the generation that it belongs to. */
+    /** The replicated backup state, with a counter that grows whenever the backup's mode or timeline changes. */
     private record Observed(BackupState state, long generation) {}
 
     private final Dependencies dependencies;
@@ -134,7 +134,7 @@ public final class Archiver implements AutoCloseable {
     }
 
     private void wake() {
-        // A running session notices the change at its next tick in any case.
+        // Only an optimization for a running backup session, which would also notice the change at its next tick.
         if (wanted(observed).isPresent() || running.isPresent()) {
             post(() -> {});
         }
@@ -150,7 +150,7 @@ public final class Archiver implements AutoCloseable {
             action.run();
             running.ifPresent(current -> current.session.advance());
         } catch (RuntimeException e) {
-            // The journal and the replicated state are all that a new session needs, so the broker can keep serving.
+            // Do not stop the broker. A new backup session can resume from the object store and the replicated state.
             errors.incrementAndGet();
             log.error("the backup failed unexpectedly, and starts again from its journal", e);
             endSession();
@@ -215,7 +215,7 @@ public final class Archiver implements AutoCloseable {
         return errors.get();
     }
 
-    /** Returns the check of the store that precedes enabling the backup. */
+    /** Returns a checker that tests the object store before the backup is enabled. */
     public StoreProbe probe() {
         return new StoreProbe(dependencies.environment);
     }

@@ -8,7 +8,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The backup settings of one broker process. Whether backup is on, and its window, are replicated state.
+ * The backup settings of one broker process. Two settings are replicated instead, and are not here: whether the backup
+ * is enabled, and how far back it must be restorable.
  *
  * @param url the object store; empty if this replica cannot write a backup
  * @param keyFile the file with the encryption keys; empty for an unencrypted backup

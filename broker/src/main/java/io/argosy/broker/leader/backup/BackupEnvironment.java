@@ -25,7 +25,10 @@ public record BackupEnvironment(
         LongSupplier recoveryEpoch,
         Supplier<UUID> ids) {
 
-    /** The parallel uploads, and one thread each for the log, the journal, checkpoints or expiry, and verification. */
+    /**
+     * The number of I/O threads that the backup needs: one for each parallel upload, plus four. Those four read the
+     * Raft log, write the backup's journal, handle checkpoints and expiry, and verify the backup.
+     */
     public static final int IO_THREADS = ChunkPipeline.UPLOADS_MAX + 4;
 
     /** Opens the broker group's archive. May block. */

@@ -16,9 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires the objects that are older than the window after each checkpoint, and verifies the backup daily. A failed
- * expiry is repeated only after the next checkpoint, so that a store that forbids deletions still gets checkpoints.
- * A verification reads every journal record and can take hours, so nothing waits for it.
+ * Deletes expired backup objects after each checkpoint, and verifies the backup once a day.
+ *
+ * <p>A failed expiry is not retried until after the next checkpoint. Retrying would block checkpoints forever on an
+ * object store that forbids deletions. A verification can take hours, so no other task waits for it.
  */
 final class BackupMaintenance {
 
@@ -26,7 +27,7 @@ final class BackupMaintenance {
 
     private static final Duration VERIFY_INTERVAL = Duration.ofDays(1);
 
-    /** The interval while the backup is damaged, so that a repair soon ends the alert. */
+    /** The shorter verification interval for a damaged backup, so that the alert ends soon after a repair. */
     private static final Duration VERIFY_AGAIN_INTERVAL = Duration.ofHours(1);
 
     private static final Duration VERIFY_RETRY = Duration.ofMinutes(1);
@@ -41,7 +42,9 @@ final class BackupMaintenance {
 
     private boolean expiryRequested;
 
-    /** The start of the window, once the leadership is confirmed and until the session takes it. */
+    /**
+     * The earliest time that must stay restorable in the next expiry. Empty unless an expiry is ready to be committed.
+     */
     private OptionalLong cutoffMillis = OptionalLong.empty();
 
     private Optional<Long> verifyStartedNanos = Optional.empty();
@@ -58,14 +61,19 @@ final class BackupMaintenance {
         expiryRequested = true;
     }
 
-    /** @param verified receives the problem that a verification found, or an empty string */
+    /**
+     * Starts an expiry or a verification of the backup, if one is due.
+     *
+     * @param verified receives the problem that a verification found, or an empty string
+     */
     void advance(BackupProgress progress, Consumer<String> verified) {
         if (isExpiring()) {
             return;
         }
         if (expiryRequested && context.dependencies.clockChecked().getAsBoolean()) {
             expiryRequested = false;
-            // A deposed leader might not know that the window was extended.
+            // Confirm leadership first. A deposed leader may not know that an operator has extended the backup's
+            // retention, and would delete too much.
             expiry.await(
                     "confirm the leadership",
                     context.confirmLeadership(),
@@ -91,7 +99,7 @@ final class BackupMaintenance {
                         || context.hasPassed(verifyStartedNanos.orElseThrow(), VERIFY_RETRY));
     }
 
-    /** Runs on the I/O executor. */
+    /** Verifies the backup, and returns the first problem or an empty string. Runs on the I/O executor. */
     private String verify() throws IOException {
         VerificationProgress untilClosed = (timeline, done, total) -> {
             if (context.isClosed()) {
@@ -108,14 +116,20 @@ final class BackupMaintenance {
                 + (problems.size() > 1 ? ", and other objects are damaged too" : "");
     }
 
-    /** Returns the time before which the journal may expire objects now, once for each expiry. */
+    /**
+     * If an expiry is ready to be committed, returns and clears its cutoff: the earliest time that must stay
+     * restorable.
+     */
     OptionalLong takeExpiryCutoff() {
         OptionalLong taken = cutoffMillis;
         cutoffMillis = OptionalLong.empty();
         return taken;
     }
 
-    /** Deletes the objects that the journal no longer lists, and then the timelines that have left the window. */
+    /**
+     * Deletes the expired objects from the object store, after the expiry has been recorded in the backup's journal.
+     * Then deletes whole timelines that ended before the cutoff.
+     */
     void expiryCommitted(long committedCutoffMillis) {
         expiry.run("delete expired objects", () -> writer.deleteGarbage(DELETIONS_PER_TASK), deleted -> {
             if (deleted >= DELETIONS_PER_TASK) {

@@ -9,13 +9,14 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What the leader knows about the backup beyond the replicated state.
+ * The part of the backup's status that only the leader knows.
  *
- * @param progress the contents of the journal, which may be ahead of the replicated progress
- * @param pendingSinceMillis when the oldest entry that is not in the journal was committed; 0 if there is none
+ * @param progress how far the backup has come in the object store, which may be ahead of the replicated progress
+ * @param pendingSinceMillis the commit time of the oldest entry that is not backed up yet; 0 if there is none
  * @param problem why a task of the backup has failed
- * @param stalled whether the problem keeps entries from the journal; a failed checkpoint, expiry or verification does not
- * @param handedOver whether a hand-over is complete
+ * @param stalled whether the problem stops log entries from being backed up; false if only a checkpoint, an expiry or a
+ *     verification has failed
+ * @param handedOver whether a hand-over to a standby cluster is complete
  */
 record BackupStatus(
         BackupProgress progress,
@@ -26,15 +27,22 @@ record BackupStatus(
         boolean diverged,
         boolean handedOver) {
 
-    /** How long a gap is a health issue after the backup has become restorable again. */
+    /**
+     * How long a gap in the backup is still reported as a health issue after the backup has become restorable again.
+     */
     private static final Duration GAP_REPORTED_FOR = Duration.ofDays(1);
 
-    /** @param leader empty on a follower */
+    /**
+     * Builds the backup status that the admin API returns.
+     *
+     * @param leader the leader's own knowledge of the backup; empty on a follower
+     */
     static BackupInfo describe(BackupState state, Optional<BackupStatus> leader, BackupConfig config, long nowMillis) {
         BackupStatus own =
                 leader.orElseGet(() -> new BackupStatus(state.progress(), 0, 0, Optional.empty(), false, false, false));
         BackupProgress progress = own.progress;
-        // The time of a checkpoint is that of its last entry, which is up to a heartbeat old in an idle broker group.
+        // A checkpoint carries the time of its last log entry. An idle broker group writes only one entry per backup
+        // heartbeat, so allow for that interval too.
         long overdueMillis = config.checkpointInterval()
                 .multipliedBy(3)
                 .plus(ProgressReporter.HEARTBEAT)

@@ -16,17 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes checkpoints of the state and uploads them piece by piece. The session commits an uploaded checkpoint once the
- * journal has all entries up to its index.
+ * Takes checkpoints (snapshots of the replicated state) and uploads them to the backup piece by piece.
+ * {@link ArchiveSession} commits an uploaded checkpoint once all log entries up to its index are backed up.
  */
 final class CheckpointUploader {
 
     private static final Logger log = LoggerFactory.getLogger(CheckpointUploader.class);
 
-    /** The shortest time between two checkpoints, which applies while the backup has no usable one. */
+    /** The time between checkpoint attempts while the backup has no usable checkpoint. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /** A checkpoint that is not in the journal yet. */
+    /** A checkpoint that has been taken, but is not yet committed to the backup. */
     private record Pending(long index, Path directory, CheckpointUpload upload) {}
 
     private final SessionContext context;
@@ -43,7 +43,11 @@ final class CheckpointUploader {
         this.slot = new TaskSlot(context);
     }
 
-    /** @param mayStart whether a new checkpoint may be taken now */
+    /**
+     * Takes a checkpoint if one is due, or uploads the next piece of the current checkpoint.
+     *
+     * @param mayStart whether a new checkpoint may be taken now
+     */
     void advance(BackupProgress progress, boolean mayStart) {
         if (!slot.isReady()) {
             return;
@@ -51,7 +55,8 @@ final class CheckpointUploader {
         if (pending.isEmpty()) {
             if (mayStart && isDue(progress)) {
                 takenNanos = Optional.of(context.nanos());
-                // After a failed verification, an unchanged file may be the damaged one, so upload all files again.
+                // Pieces that are already in the object store are normally reused. If verification found damage, one of
+                // them may be the damaged object, so upload everything again.
                 boolean reusePieces = progress.damage().isEmpty();
                 slot.run("take a checkpoint", () -> take(reusePieces), taken -> pending = Optional.of(taken));
             }
@@ -77,13 +82,14 @@ final class CheckpointUploader {
                         .orElse(true);
     }
 
-    /** Runs on the I/O executor. */
+    /** Writes a snapshot of the state to a local directory, and prepares its upload. Runs on the I/O executor. */
     private Pending take(boolean reusePieces) throws IOException {
         Path parent = Files.createDirectories(context.environment.checkpointDirectory());
         Path directory = parent.resolve(context.environment.ids().get().toString());
         boolean keep = false;
         try {
-            // Read the trim index first: the snapshot's own can only be higher, so no needed entry is left out.
+            // A restore needs the log entries after the snapshot's trim index. Reading the trim index before taking the
+            // snapshot can only give a lower value, so no needed entry is left out.
             long neededFromIndex = context.trimIndex() + 1;
             long index = context.environment.snapshots().snapshot(directory);
             CheckpointUpload upload =
@@ -97,7 +103,7 @@ final class CheckpointUploader {
         }
     }
 
-    /** Runs on the I/O executor. */
+    /** Uploads the next piece of a checkpoint, and returns whether more remain. Runs on the I/O executor. */
     private static boolean uploadNext(Pending checkpoint) throws IOException {
         boolean more = checkpoint.upload.uploadNext();
         if (!more) {
@@ -106,7 +112,7 @@ final class CheckpointUploader {
         return more;
     }
 
-    /** Returns the uploaded checkpoint, if the journal has reached its index. */
+    /** Returns the fully uploaded checkpoint, once all log entries up to its index are backed up. */
     Optional<CheckpointUpload> committable(long archivedIndex) {
         return pending.filter(checkpoint -> uploaded && checkpoint.index <= archivedIndex)
                 .map(Pending::upload);

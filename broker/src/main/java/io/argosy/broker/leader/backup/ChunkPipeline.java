@@ -17,17 +17,24 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Reads applied entries into chunks, one chunk after another, and uploads the chunks in parallel. The session commits
- * them in order. At most {@link #UPLOADS_MAX} chunks are in memory; all other entries wait in the log.
+ * Copies applied Raft log entries to the backup. It reads them sequentially into chunks, each of which becomes one
+ * object, and uploads the chunks in parallel. {@link ArchiveSession} then commits the chunks in log order. At most
+ * {@link #UPLOADS_MAX} chunks are in memory; later entries wait in the log.
  */
 final class ChunkPipeline {
 
     static final int UPLOADS_MAX = 4;
 
-    /** The number of chunks that may be read ahead of the journal. An uploaded chunk needs almost no memory. */
+    /**
+     * The maximum number of chunks that have been read from the log but not yet committed to the backup. It can be
+     * high, because a chunk's entries are released from memory once it is uploaded.
+     */
     private static final int UNCOMMITTED_MAX = 32;
 
-    /** The size of unread entries at which a chunk is read before {@code backup.interval} has passed. */
+    /**
+     * When this many bytes of log entries await backup, their upload starts without waiting for
+     * {@code backup.interval}.
+     */
     private static final long CHUNK_BYTES = 8 << 20;
 
     private static final int READ_BYTES = 256 << 10;
@@ -40,7 +47,10 @@ final class ChunkPipeline {
      */
     private record Contents(ChunkBuilder entries, long logBytes, boolean onlyProgress) {}
 
-    /** A chunk that is not in the journal yet. It has entries until its upload succeeds, and a reference afterwards. */
+    /**
+     * A batch of log entries that is not yet committed to the backup. It holds the entries until their upload succeeds,
+     * and afterwards only a reference to the stored object.
+     */
     private final class Chunk {
         final TaskSlot upload = new TaskSlot(context);
         final long sinceMillis = unreadSinceMillis;
@@ -64,16 +74,25 @@ final class ChunkPipeline {
     private LogPosition lastRead;
     private long lastReadNanos;
 
-    /** The value of {@link AppliedEnd#bytes} at {@link #lastRead}; an estimate until a read reaches the applied end. */
+    /**
+     * How far the log has been read, on the same scale as {@link AppliedEnd#bytes}. This is an estimate until a read
+     * first reaches the last applied entry.
+     */
     private long readBytes;
 
-    /** When the oldest unread entry was committed, or slightly earlier; 0 if there is none. */
+    /**
+     * The commit time of the oldest entry that has not been read for upload yet, or slightly earlier; 0 if there is
+     * none.
+     */
     private long unreadSinceMillis;
 
-    /** Whether the journal ended far behind the log when this pipeline started, and no read has caught up since. */
+    /**
+     * True until a read first reaches the last applied entry. Until then, reads do not wait for
+     * {@code backup.interval}.
+     */
     private boolean catchingUp = true;
 
-    /** @param last the last entry in the journal */
+    /** @param last the last log entry that the backup already contains */
     ChunkPipeline(SessionContext context, JournalWriter writer, LogPosition last) {
         this.context = context;
         this.writer = writer;
@@ -91,7 +110,11 @@ final class ChunkPipeline {
                 ((double) status.logBytes() * entries / Math.max(1, status.lastIndex() - status.firstIndex() + 1));
     }
 
-    /** @param urgent whether to upload new entries without waiting for {@code backup.interval} */
+    /**
+     * Starts pending uploads, and reads the next chunk from the log if one is due.
+     *
+     * @param urgent whether to upload new entries without waiting for {@code backup.interval}
+     */
     void advance(boolean urgent) {
         for (Chunk chunk : chunks) {
             if (chunk.entries.isPresent() && chunk.upload.isReady()) {
@@ -139,7 +162,7 @@ final class ChunkPipeline {
         });
     }
 
-    /** Runs on the I/O executor. */
+    /** Reads the log entries after {@code previous} into one chunk. Runs on the I/O executor. */
     private Contents readChunk(LogPosition previous, long lastIndex) {
         ChunkBuilder chunk = new ChunkBuilder(previous);
         long logBytes = 0;
@@ -171,12 +194,15 @@ final class ChunkPipeline {
         return lastRead.index() < context.trimIndex();
     }
 
-    /** Returns whether retention has deleted the next entry, and everything before it is in the journal. */
+    /**
+     * Returns whether the backup must record a gap now: retention has deleted the next entry to read, and all earlier
+     * entries are backed up.
+     */
     boolean isAtGap() {
         return isBehindTrim() && chunks.isEmpty() && !reader.isRunning();
     }
 
-    /** Returns the uploaded chunks that directly follow the end of the journal. */
+    /** Returns the chunks that can be committed to the backup: the oldest ones, up to the first unfinished upload. */
     List<ChunkRef> committable() {
         return chunks.stream()
                 .takeWhile(chunk -> chunk.stored.isPresent())
@@ -185,9 +211,9 @@ final class ChunkPipeline {
     }
 
     /**
-     * Forgets the first chunks, which are now in the journal.
+     * Removes the oldest {@code count} chunks, which have been committed to the backup.
      *
-     * @return whether they contain anything but reports of the backup's own progress
+     * @return false if they contain only the backup's own progress reports
      */
     boolean committed(int count) {
         boolean onlyProgress = true;
@@ -197,7 +223,7 @@ final class ChunkPipeline {
         return !onlyProgress;
     }
 
-    /** Returns when the oldest entry that is not in the journal was committed; 0 if there is none. */
+    /** Returns the commit time of the oldest log entry that is not backed up yet; 0 if there is none. */
     long pendingSinceMillis() {
         return chunks.isEmpty() ? unreadSinceMillis : chunks.getFirst().sinceMillis;
     }

@@ -6,9 +6,10 @@ import java.time.Duration;
 import java.util.UUID;
 
 /**
- * Replicates the progress of the backup after each change, so that retention and the next leader can rely on it. It
- * also does so once a minute without a change. That entry passes through the store like any other, so it detects a
- * failed store while the broker group is idle, and shows a standby that the primary is alive.
+ * Writes the backup's progress to the Raft log after each change, so that retention and the next leader can rely on it.
+ *
+ * <p>Without a change, it still writes a heartbeat entry once a minute, which is backed up like any other entry. An
+ * idle broker group thus notices when the object store fails, and a standby cluster sees that the primary is alive.
  */
 final class ProgressReporter {
 
@@ -32,7 +33,11 @@ final class ProgressReporter {
         changes++;
     }
 
-    /** @param takenOver whether to fence the broker group */
+    /**
+     * Proposes a progress report if the progress has changed or a heartbeat is due.
+     *
+     * @param takenOver whether another cluster has taken over the backup, so that this broker group must reject clients
+     */
     void advance(BackupProgress progress, boolean takenOver) {
         if (slot.isReady() && (changes > reportedChanges || context.hasPassed(reportedNanos, HEARTBEAT))) {
             long reporting = changes;

@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the parts of one {@link ArchiveSession} share. Methods run on the backup's event loop unless noted. */
+/**
+ * The dependencies and helper methods that the components of one {@link ArchiveSession} share. Methods run on the
+ * backup's event loop unless noted.
+ */
 final class SessionContext {
 
     private static final Logger log = LoggerFactory.getLogger(SessionContext.class);
@@ -80,7 +83,10 @@ final class SessionContext {
         return owner.applied();
     }
 
-    /** Returns the position after which the log has all entries that a restore needs. Callable from any thread. */
+    /**
+     * Returns the position of the last log entry that retention has deleted. A backup can start after it. Callable from
+     * any thread.
+     */
     LogPosition trimPosition() {
         long index = trimIndex();
         return new LogPosition(
@@ -117,7 +123,8 @@ final class SessionContext {
     void chargeUpload(long bytes) {
         long rate = environment.config().bytesPerSecond();
         if (rate > 0) {
-            // Unused time counts for up to a second, so that the polling interval does not lower the rate.
+            // Carry over up to one second of unused upload allowance. Otherwise the time between two polls would be
+            // lost, and the real rate would stay below the limit.
             long earliestNanos = nanos() - Duration.ofSeconds(1).toNanos();
             long fromNanos = nextUploadNanos - earliestNanos < 0 ? earliestNanos : nextUploadNanos;
             nextUploadNanos = fromNanos + (long) (1e9 * bytes / rate);

@@ -14,8 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Checks that all replicas use the same store and the same key, that each can create and delete objects, and that the
- * store rejects a second create of an object. The futures return a problem if there is one, and never fail.
+ * Tests the object store before a backup is enabled. All replicas must use the same store and encryption key, and each
+ * must be able to create and delete objects. The store must refuse to overwrite an object. The returned futures never
+ * fail; they hold a description of the problem, if there is one.
  */
 public final class StoreProbe {
 
@@ -26,7 +27,7 @@ public final class StoreProbe {
     }
 
     /**
-     * Writes a probe object, lets the other replicas look for it, and deletes it.
+     * Runs the leader's part of the test: writes a probe object, lets the other replicas look for it, and deletes it.
      *
      * @param groupUuid an open timeline of a broker group with another UUID is a problem, and so is a
      *     timeline of this broker group that was taken over
@@ -48,7 +49,10 @@ public final class StoreProbe {
                         .thenApply(deletion -> problem.or(() -> deletion)));
     }
 
-    /** Looks for a timeline that would keep a restore or a standby from choosing the new one. */
+    /**
+     * Returns a problem if this location holds another cluster's active backup, or an unreadable backup. A restore
+     * could then not tell which backup to use.
+     */
     private static Optional<String> otherTimeline(Archive archive, UUID groupUuid) throws IOException {
         List<Timeline> timelines;
         try {

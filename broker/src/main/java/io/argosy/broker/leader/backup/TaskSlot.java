@@ -10,8 +10,9 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
- * Runs one asynchronous task of a session at a time, and delivers its result on the event loop. After a failure, the
- * slot is not ready for a growing pause. Its owner then decides anew what to run, which is normally the same task.
+ * Runs one asynchronous backup task at a time, and delivers its result on the backup's event loop. After a failure,
+ * {@link #isReady} is false for an exponential backoff. The slot does not retry by itself: its owner chooses the next
+ * task, which is normally the same one.
  */
 final class TaskSlot {
 

@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates a new timeline after backup was enabled or reset, after a take-over, and after a forced recovery. It first
- * seals the broker group's earlier timelines, so that a restore finds only one open timeline.
+ * Starts a new timeline, which is one continuous history of the Raft log in the backup. This is needed after the backup
+ * is enabled, reset or taken over from another cluster, and after a forced recovery. The broker group's earlier
+ * timelines are sealed (closed to writes) first, so that a restore finds only one open timeline.
  */
 final class TimelineStarter {
 
@@ -32,7 +33,10 @@ final class TimelineStarter {
     private final UUID groupUuid;
     private final long recoveryEpoch;
 
-    /** @param takenOver runs if another cluster has taken over the timeline that a recovery was to continue */
+    /**
+     * @param takenOver runs if this broker group finds, after a forced recovery, that another cluster has taken over
+     *     its backup
+     */
     TimelineStarter(SessionContext context, BackupState state, Runnable takenOver) {
         this.context = context;
         this.state = state;
@@ -50,7 +54,8 @@ final class TimelineStarter {
         if (!slot.isReady()) {
             return;
         }
-        // List first and confirm second: a timeline that a later leader has begun can then not be in the list.
+        // List the timelines before confirming leadership. The list then cannot contain a timeline that a newer leader
+        // has begun, which must not be sealed.
         slot.run(
                 "list the timelines",
                 this::openTimelines,
@@ -72,13 +77,16 @@ final class TimelineStarter {
                     .map(JournalHead::timeline)
                     .toList();
         } catch (ArchiveException e) {
-            // A broker group that has taken over needs a backup although an unrelated timeline is damaged.
+            // Continue anyway. An unrelated, damaged timeline must not keep this broker group from being backed up.
             log.warn("earlier backup timelines stay unsealed, because one is unreadable: {}", e.getMessage());
             return List.of();
         }
     }
 
-    /** Runs on the I/O executor, and returns the next step for the event loop. */
+    /**
+     * Seals the given timelines, and decides whether the new timeline can reuse the objects of the previous one. Runs
+     * on the I/O executor, and returns the step that the event loop must run next.
+     */
     private Runnable sealAll(List<UUID> earlier) throws IOException {
         Archive archive = context.environment.archive().open();
         boolean recovered = state.timeline().isPresent();

@@ -16,15 +16,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * Rejects clients and commands while the broker group hands its backup over to a standby, and after a standby has taken
- * it over (docs/adr/0054). Thread-safe.
+ * Rejects client requests and new Raft proposals once a standby cluster is replacing this broker group (docs/adr/0054).
+ * The fence is closed during a planned hand-over, and after the standby has taken over the backup. Thread-safe.
  *
- * <p>A command that passed the fence just before it closed can still be committed and acknowledged. The fence counts
- * such commands, so that a hand-over can wait for them before it determines the end of the log.
+ * <p>A proposal that passed the fence just before it closed can still be committed and acknowledged. The fence counts
+ * the proposals in flight, so that a hand-over can wait for them before it determines the end of the log.
  */
 public final class BackupFence {
 
-    /** The commands that pass a closed fence. None of them changes messages, topics or consumer progress. */
+    /**
+     * The commands that are allowed even while the broker group rejects clients. None of them changes messages, topics
+     * or consumer progress.
+     */
     private static final Set<Command.Kind> EXEMPT = EnumSet.of(
             Command.Kind.CONFIGURE_BACKUP,
             Command.Kind.BACKUP_PROGRESS,
@@ -42,9 +45,12 @@ public final class BackupFence {
         this.mode = mode;
     }
 
-    /** Counts a proposal as in flight until {@link #leave}, unless the fence is closed. Returns whether it did. */
+    /**
+     * Admits a Raft proposal, and counts it as in flight until {@link #leave}. Returns false if the fence is closed.
+     */
     boolean enter() {
-        // Count first and check second. A hand-over reads in the opposite order, so one of them sees the other.
+        // Increment before checking the mode. isDrained reads the two in the opposite order, so either this proposal
+        // sees the closed fence, or isDrained sees this proposal.
         inFlight.incrementAndGet();
         if (mode.get().isFenced()) {
             leave();

@@ -32,7 +32,10 @@ final class BackupHandler {
     private static final Duration WINDOW_MIN = Duration.ofMinutes(1);
     private static final Duration WINDOW_MAX = Duration.ofDays(3650);
 
-    /** Shorter than the timeout of a forwarded request, so that the operator learns which check is slow. */
+    /**
+     * The timeout for testing the object store. It is shorter than the timeout of a forwarded admin request, so that
+     * the operator gets a specific error instead of a generic timeout.
+     */
     private static final Duration PROBE_TIMEOUT = PeerAdminClient.TIMEOUT.minusSeconds(1);
 
     private final AdminDependencies dependencies;
@@ -47,7 +50,7 @@ final class BackupHandler {
         this.archiver = dependencies.leading().archiver();
     }
 
-    /** Runs on the leader. */
+    /** Validates and proposes an operator's change to the backup, such as enabling it. Runs on the leader. */
     void change(ChangeBackupRequest request, AdminCall<ChangeBackupResponse> call) {
         Optional<Action> known = actionOf(request);
         Duration window = Duration.ofMillis(request.getWindowMillis());
@@ -110,7 +113,10 @@ final class BackupHandler {
         return why.map(text -> "broker group " + dependencies.groupName() + " " + text);
     }
 
-    /** Keeps a hand-over from stopping the clients while it could not complete. */
+    /**
+     * Returns why a hand-over to a standby cluster could not complete now. A hand-over locks out all clients, so it
+     * must not start in that case.
+     */
     private Optional<String> handOverObstacle() {
         BackupInfo status = archiver.status();
         return switch (status.getState()) {
@@ -123,7 +129,7 @@ final class BackupHandler {
 
     private void propose(Action action, Duration window, AdminCall<ChangeBackupResponse> call) {
         call.change(new ConfigureBackup(clock.millis(), action, window), BackupState.class, state -> {
-            // Another command may have changed the mode since the first check.
+            // Check again, because another command may have changed the backup's mode before this one was applied.
             return ChangeBackupResponse.newBuilder()
                     .setStatus(obstacle(action, state.mode())
                             .map(AdminResponses::failedPrecondition)
@@ -181,7 +187,7 @@ final class BackupHandler {
                 });
     }
 
-    /** Runs on a follower, at the leader's request. */
+    /** Tests this follower's access to the backup's object store, at the leader's request. */
     void probe(ProbeBackupStoreRequest request, AdminCall<ProbeBackupStoreResponse> call) {
         UUID id;
         try {

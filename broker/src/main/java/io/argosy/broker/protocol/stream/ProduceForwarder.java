@@ -27,11 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards the requests of one Produce stream to one leader, in order. Every forwarded batch ends exactly once: with the
- * leader's outcome, or with an error after which the client resends the batch. The forwarder never retries.
+ * Forwards the requests of one client's Produce stream to the leader, in order. Every forwarded batch is completed
+ * exactly once: with the leader's result, or with an error that makes the client resend it. The forwarder itself never
+ * retries.
  *
- * <p>A forwarder first waits for its connection, then forwards, and is closed by a failure or by its owner. Any thread
- * may call it, also while holding a lock, because a call only adds a task to a serial executor.
+ * <p>Requests are queued until the connection is ready. Methods only add a task to a serial executor, so any thread may
+ * call them, even while it holds a lock.
  */
 final class ProduceForwarder {
 
@@ -101,8 +102,8 @@ final class ProduceForwarder {
                 batches.forEach(PendingRequest::notLeader);
                 return;
             }
-            // Number the batches anew, because the client's correlation IDs need not be unique. A protobuf field that
-            // is appended replaces the earlier value, so the request is not copied.
+            // Assign new correlation IDs, because the client's need not be unique. In protobuf the last value of a
+            // field wins, so appending the field overrides it without copying the request.
             ByteString renumbered = UnsafeByteOperations.unsafeWrap(request.bytes())
                     .concat(ProduceRequest.newBuilder()
                             .setCorrelation(correlations + 1)

@@ -35,8 +35,8 @@ public final class ProduceRelayConnections implements AutoCloseable {
     }
 
     /**
-     * Returns the channel to a replica once it is authenticated with the cluster secret. Every new stream authenticates
-     * again, because the channel may have reconnected; streams that open together share one handshake.
+     * Returns the channel to a replica, after authenticating with the cluster secret. Each call authenticates again,
+     * because the channel may have reconnected since the last call. Concurrent calls share one handshake.
      */
     synchronized CompletableFuture<Channel> authenticated(ReplicaId replica) {
         CompletableFuture<Channel> running = handshakes.get(replica);

@@ -38,7 +38,10 @@ public record BackupState(
         gaps = List.copyOf(gaps);
     }
 
-    /** The package documentation lists the transitions. The codes are persisted and never change meaning. */
+    /**
+     * Whether the backup is on, and whether a standby cluster is replacing this broker group. The package documentation
+     * lists the transitions. The codes are persisted and never change meaning.
+     */
     public enum Mode {
         OFF(0),
         ON(1),
@@ -72,10 +75,12 @@ public record BackupState(
     }
 
     /**
-     * The point at which a timeline leaves its parent.
+     * The point at which a new timeline (a history of the log in the backup) branches off its parent timeline.
      *
-     * @param index the last log entry that both histories share
-     * @param usable whether the child may rely on the parent's objects; false after a reset or a disabled period
+     * @param timeline the ID of the parent
+     * @param index the last log entry that both timelines share
+     * @param usable whether the new timeline may reuse the parent's objects; false if the backup was reset or disabled
+     *     in between
      */
     public record Fork(UUID timeline, long index, boolean usable) {}
 
@@ -93,7 +98,10 @@ public record BackupState(
         }
     }
 
-    /** Returns the confirmed end of the newest timeline that has a journal, where a new timeline would fork. */
+    /**
+     * Returns where a new backup timeline would branch off: at the last backed-up entry of the current timeline. If
+     * nothing has been written to the current timeline yet, returns that timeline's own branch point.
+     */
     public Optional<Fork> nextFork() {
         return timeline.filter(current -> progress.recordNumber() > 0)
                 .map(current -> new Fork(current.id(), progress.archivedIndex(), true))
@@ -116,7 +124,7 @@ public record BackupState(
         return new BackupState(mode, window, sinceMillis, timeline, parent, progress, next, total);
     }
 
-    /** Returns the state with another timeline, or with none yet, and without progress. */
+    /** Returns a copy with the given backup timeline, and with the backup progress reset. */
     BackupState withTimeline(Optional<BackupTimeline> next, Optional<Fork> from, long nowMillis) {
         return new BackupState(mode, window, nowMillis, next, from, BackupProgress.NONE, gaps, gapsTotal);
     }

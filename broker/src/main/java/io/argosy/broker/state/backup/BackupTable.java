@@ -22,12 +22,12 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Applies the backup commands, and records a gap when a trim deletes entries that are not in the backup. The result of
- * each command is the {@link BackupState} after it.
+ * Applies the backup commands to the replicated state; each returns the new {@link BackupState}. Also records a gap in
+ * the backup when retention deletes log entries that were not backed up.
  */
 public final class BackupTable implements CommandApplier {
 
-    /** The number of gaps that the state lists. All replicas must use the same limit. */
+    /** The maximum number of backup gaps that the replicated state remembers. All replicas must use the same limit. */
     static final int GAPS_MAX = 64;
 
     private static final byte[] KEY = "backup".getBytes(StandardCharsets.US_ASCII);
@@ -35,7 +35,10 @@ public final class BackupTable implements CommandApplier {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile BackupState visible = BackupState.INITIAL;
 
-    /** The state after the last sequenced entry. Applier thread only. */
+    /**
+     * The working copy of the state, which includes entries whose changes are not stored or visible yet. Applier thread
+     * only.
+     */
     private BackupState state = BackupState.INITIAL;
 
     /** Loads the persisted state from the store. */
@@ -95,7 +98,7 @@ public final class BackupTable implements CommandApplier {
         return withoutTimeline(state, nowMillis).withMode(Mode.OFF).withGaps(List.of(), state.gapsTotal());
     }
 
-    /** Ends the current timeline. The next one does not rely on its objects. */
+    /** Returns the state without a current backup timeline. The next timeline must upload everything again. */
     private static BackupState withoutTimeline(BackupState from, long nowMillis) {
         return from.withTimeline(
                 Optional.empty(),
@@ -110,7 +113,7 @@ public final class BackupTable implements CommandApplier {
                         current.groupUuid().equals(next.groupUuid()) && current.recoveryEpoch() == next.recoveryEpoch())
                 .isPresent();
         Optional<Fork> parent = state.nextFork();
-        // A reset may have overtaken a command that was meant to continue the parent.
+        // The new timeline may reuse its parent's objects only if the backup was not reset after this was proposed.
         boolean inheritable = command.inheritedIndex() == 0
                 || parent.filter(fork -> fork.usable() && fork.index() == command.inheritedIndex())
                         .isPresent();
@@ -146,8 +149,8 @@ public final class BackupTable implements CommandApplier {
     }
 
     /**
-     * Records a gap if a trim deletes entries that the backup has not confirmed. Further trims extend the gap until the
-     * backup is restorable again. Runs while the TRIM_LOG command is applied.
+     * Records a gap in the backup if retention deletes log entries that were not backed up. Further deletions extend
+     * the same gap until the backup is restorable again. Runs while the TRIM_LOG command is applied.
      */
     public void trimmed(long previousIndex, long upToIndex, long entryTimeMillis) {
         long firstIndex = Math.max(previousIndex, state.progress().archivedIndex()) + 1;
@@ -168,11 +171,12 @@ public final class BackupTable implements CommandApplier {
     }
 
     /**
-     * Detaches a restored broker group from the timeline of its source, and lifts a fence that it has replayed. Call it
-     * while the command that completes the restore is applied.
+     * Resets the backup state at the end of a restore, because the replayed state describes the original broker group's
+     * backup. If the original was rejecting clients for a hand-over, that ends too. Call this while the RESTORED
+     * command is applied.
      *
-     * @param takenOver the end of the restored history if this broker group continues the backup; empty for a copy,
-     *     which turns backup off
+     * @param takenOver the end of the restored history, if this broker group continues the original's backup; empty for
+     *     an independent copy, whose backup is turned off
      */
     public void restored(Optional<Fork> takenOver, long entryTimeMillis) {
         state = (takenOver.isPresent() ? state.withMode(Mode.ON) : off(entryTimeMillis))

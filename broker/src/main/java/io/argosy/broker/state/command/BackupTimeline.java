@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * A timeline of the backup: one journal in the object store, which describes one history of the log. Only the broker
- * group with this UUID and recovery epoch writes to it.
+ * Identifies a timeline: one continuous history of the Raft log in the backup. Only the broker group with this UUID and
+ * recovery epoch (its number of forced recoveries) may write to the timeline.
  */
 public record BackupTimeline(UUID id, UUID groupUuid, long recoveryEpoch) {
 

@@ -3,12 +3,13 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * The command that makes a new timeline the current one, before the leader writes its first journal record. It has no
- * effect while backup is off, or if the current timeline has the same owner. The package documentation specifies the
+ * The command that starts a new timeline, which is one continuous history of the Raft log in the backup. The leader
+ * commits this command before it uploads anything to the timeline. It has no effect if the backup is off, or if the
+ * current timeline already has the same broker group UUID and recovery epoch. The package documentation specifies the
  * layout.
  *
- * @param inheritedIndex the last log entry that the new timeline takes from its parent instead of storing it again; 0
- *     if the timeline is complete by itself
+ * @param inheritedIndex the last log entry that the new timeline reuses from the previous timeline instead of uploading
+ *     it again; 0 if it reuses none
  */
 public record BeginBackupTimeline(long timestampMillis, BackupTimeline timeline, long inheritedIndex)
         implements Command {

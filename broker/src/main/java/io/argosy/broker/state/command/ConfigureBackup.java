@@ -15,11 +15,14 @@ public record ConfigureBackup(long timestampMillis, Action action, Duration wind
     public enum Action {
         ENABLE(1),
         DISABLE(2),
-        /** Changes only the window. */
+        /** Changes only how far back the backup must be restorable. */
         ALTER(3),
-        /** Abandons the current timeline for a new one, and serves clients again if the broker group was fenced. */
+        /**
+         * Starts the backup again from scratch. If the broker group rejected clients because of a hand-over or
+         * take-over, it serves them again.
+         */
         RESET(4),
-        /** Stops serving clients, so that the backup can reach the end of the log. */
+        /** Prepares a switch to a standby cluster: rejects clients, so that the backup can catch up with the log. */
         HAND_OVER(5),
         CANCEL_HAND_OVER(6);
 

@@ -5,12 +5,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The command that follows the last entry which a broker group restored from a backup. The original group used later
- * offsets and log indexes for other messages, so this command invalidates the receipt handles and tickets that refer to
- * them (docs/adr/0055). The package documentation specifies the layout.
+ * The first command after the log entries that were restored from a backup (docs/adr/0055). The restored broker group
+ * reuses offsets and log indexes that the original had assigned to other messages. This command therefore invalidates
+ * the original's receipt handles and tickets. A ticket identifies a delayed or transactional message by its log index.
+ * The package documentation specifies the layout.
  *
- * @param ticketShift the number of log indexes that the tickets given to clients skip from now on
- * @param continuedTimeline the backup timeline that this group continues; empty for a copy, whose backup is turned off
+ * @param ticketShift the amount that is added to the log index in new tickets, so that they differ from the original's
+ * @param continuedTimeline the backup timeline that this broker group continues; empty for an independent copy, whose
+ *     backup is turned off
  */
 public record MarkRestored(long timestampMillis, long ticketShift, Optional<UUID> continuedTimeline)
         implements Command {

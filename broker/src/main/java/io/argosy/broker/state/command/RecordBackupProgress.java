@@ -4,10 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * The command with which the leader tells all replicas how far the backup has come. It has no effect unless the
- * timeline is the current one. The package documentation specifies the layout.
+ * The command with which the leader tells all replicas how far the backup has come. It has no effect unless
+ * {@code timeline} is the backup's current timeline. The package documentation specifies the layout.
  *
- * @param takenOver whether another broker group has sealed the journal, which fences this broker group
+ * @param takenOver whether another cluster has taken over the backup, so that this broker group must reject clients
  */
 public record RecordBackupProgress(long timestampMillis, UUID timeline, boolean takenOver, BackupProgress progress)
         implements Command {

@@ -5,13 +5,12 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Converts between the tickets in the state and the tickets that clients see, which are equal until the broker group is
- * restored from a backup.
+ * Converts between stored tickets and the tickets that clients see. A ticket identifies a delayed or transactional
+ * message by its log index. Both forms are equal until the broker group is restored from a backup.
  *
- * <p>A ticket contains a log index, and a restored group reuses the indexes after the restore point. A client may still
- * hold a ticket with such an index from the original group, and would commit or cancel an unrelated message with it.
- * The tickets that clients see therefore skip a range of indexes at each restore point, and a ticket in a skipped range
- * identifies no message.
+ * <p>A restored broker group reuses the log indexes after the restore point. A client that still holds an old ticket
+ * with such an index could commit or cancel an unrelated message. To prevent that, the tickets that clients see skip a
+ * range of indexes at each restore point. A ticket in a skipped range identifies no message.
  *
  * @param skips the skipped ranges, oldest first
  */
@@ -21,7 +20,8 @@ public record TicketNumbering(List<Skip> skips) {
     public static final TicketNumbering UNCHANGED = new TicketNumbering(List.of());
 
     /**
-     * One skipped range.
+     * A range of log indexes that clients never see after a restore, because the original broker group may have used
+     * them.
      *
      * @param afterIndex the last log index that was restored
      * @param indexes the number of indexes that are skipped
@@ -38,7 +38,7 @@ public record TicketNumbering(List<Skip> skips) {
         return new TicketNumbering(more);
     }
 
-    /** Returns the ticket by which clients know the message that has the given ticket in the state. */
+    /** Converts the stored ID (ticket) of a delayed or transactional message into the ID that clients see. */
     public long toClient(long ticket) {
         long shift = 0;
         for (Skip skip : skips) {
@@ -47,7 +47,10 @@ public record TicketNumbering(List<Skip> skips) {
         return ticket + PendingMessage.ticket(shift, 0);
     }
 
-    /** Returns the ticket in the state for a client's ticket; empty if it was issued after a restore point. */
+    /**
+     * Converts a client's ID (ticket) of a delayed or transactional message into the stored ID. Returns empty if the ID
+     * was issued in a part of the history that a restore has discarded.
+     */
     public OptionalLong fromClient(long clientTicket) {
         long ticket = clientTicket;
         for (Skip skip : skips) {

@@ -16,15 +16,17 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * Applies the RESTORED command: invalidates the receipt handles and tickets of the original broker group, suspends
- * expiry by age, and continues or turns off the backup. The applier thread writes; any thread may read.
+ * Applies the RESTORED command, which ends a restore from a backup. It invalidates the receipt handles and the IDs
+ * (tickets) of delayed and transactional messages that refer to the discarded history. It also suspends time-based
+ * retention, and continues or turns off the backup. The applier thread writes; any thread may read.
  *
- * <p>The state is stored in {@link Family#META} under {@code restores}: the end of the suspension in epoch milliseconds
- * (8 bytes), followed by the last restored index (8) and the ticket shift (8) of each restore.
+ * <p>The state is stored in {@link Family#META} under {@code restores}. It starts with the time at which retention
+ * resumes, in epoch milliseconds (8 bytes). Each restore adds its last restored index (8 bytes) and its ticket shift (8
+ * bytes).
  */
 public final class RestoreApplier implements CommandApplier {
 
-    /** How long nothing expires by age after a restore. All replicas must use the same value. */
+    /** How long time-based retention is suspended after a restore. All replicas must use the same value. */
     public static final Duration EXPIRY_SUSPENSION = Duration.ofHours(24);
 
     private static final byte[] KEY = "restores".getBytes(StandardCharsets.US_ASCII);
@@ -75,9 +77,8 @@ public final class RestoreApplier implements CommandApplier {
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         MarkRestored command = MarkRestored.decode(payload);
         long lastRestoredIndex = entry.index() - 1;
-        // The upper half of a receipt handle's nonce is the term of its leader, and this entry's term is above all
-        // terms
-        // of the original group.
+        // Invalidate all receipt handles of the original broker group. The upper 32 bits of a handle's nonce are the
+        // Raft term in which it was issued, and this entry's term is higher than any of those.
         progress.invalidateHandles(entry.term() << 32, entryTimeMillis);
         tickets = tickets.with(new TicketNumbering.Skip(lastRestoredIndex, command.ticketShift()));
         expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();

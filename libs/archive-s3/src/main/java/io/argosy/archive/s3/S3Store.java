@@ -72,7 +72,8 @@ final class S3Store implements ObjectStore {
                     RequestBody.fromContentProvider(content::open, content.sizeBytes(), "application/octet-stream"));
             return true;
         } catch (SdkException e) {
-            // Amazon S3 responds with 409 while a competing upload is in flight, other stores if the key exists.
+            // Status 409 is ambiguous. Amazon S3 sends it while a competing upload is in flight, and other stores send
+            // it if the key exists. So check whether the object exists.
             if (statusOf(e) == PRECONDITION_FAILED
                     || (statusOf(e) == CONFLICT && get(key, 0, 1).isPresent())) {
                 return false;
@@ -167,7 +168,7 @@ final class S3Store implements ObjectStore {
         Apache5HttpClient.Builder http = Apache5HttpClient.builder();
         if (endpoint.filter(uri -> uri.getHost().matches("localhost|127(\\.\\d+){3}|\\[::1]"))
                 .isPresent()) {
-            // A proxy would connect to its own loopback address instead of ours.
+            // Bypass any HTTP proxy for a local endpoint: the proxy would connect to its own loopback address.
             http.proxyConfiguration(ProxyConfiguration.builder()
                     .useSystemPropertyValues(false)
                     .useEnvironmentVariableValues(false)
@@ -182,7 +183,7 @@ final class S3Store implements ObjectStore {
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false));
         endpoint.ifPresent(builder::endpointOverride);
-        // A compatible server usually has no regions, and the SDK would ask the EC2 metadata service for one.
+        // An S3-compatible server usually has no regions. Set one anyway, or the SDK would query EC2 metadata for it.
         options.s3Region()
                 .or(() -> endpoint.map(uri -> System.getenv().getOrDefault("AWS_REGION", "us-east-1")))
                 .map(Region::of)
@@ -221,7 +222,10 @@ final class S3Store implements ObjectStore {
         return failure instanceof AwsServiceException response ? response.statusCode() : 0;
     }
 
-    /** A missing bucket or a proxy's error page also has the status 404, but says nothing about the object. */
+    /**
+     * Returns whether the object does not exist. Status 404 alone does not prove that, because a missing bucket or a
+     * proxy's error page has the same status.
+     */
     private static boolean isNoSuchKey(SdkException failure) {
         return failure instanceof AwsServiceException response
                 && response.statusCode() == NOT_FOUND

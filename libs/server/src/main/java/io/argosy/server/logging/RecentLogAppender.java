@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the latest log events in memory, for support bundles. Debug events are not kept, because they describe single
- * messages. Only the servers' own loggers keep their text: a library can quote a client's request, and a client in the
- * same process can quote a message.
+ * Keeps the latest log events in memory, for support bundles, which must not contain users' messages. Debug events are
+ * dropped, because they describe individual messages. The text of events from libraries and from the Argosy client is
+ * omitted, because it may quote a request or a message.
  */
 public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
 

@@ -19,14 +19,19 @@ public final class SecretRedactor {
     /** The length of the shortest secret that is searched for. Shorter ones would match ordinary words and numbers. */
     private static final int CHARS_MIN = 6;
 
-    /** In each pattern, group 1 stays and the rest of the match is replaced. */
+    /**
+     * The patterns of text that looks like a credential. Capture group 1 is kept, and the rest of the match is masked.
+     */
     private static final List<Pattern> CREDENTIALS = List.of(
             Pattern.compile("(?s)(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----).*?(?:-----END [A-Z ]{0,40}-----|\\z)"),
             Pattern.compile("(://)[^/\\s@\"]{1,1000}(?=@)"),
             Pattern.compile("(?i)((?:secret|password|token|signature|(?:secret|private|api|access)[._-]?key)"
                     + "(?:=[\"']?|\": ?\"))[^\\s\"',&\\\\]+"));
 
-    /** The secrets by their first characters, longest first, so that the time does not grow with their number. */
+    /**
+     * The secrets, indexed by their first characters so that the search stays fast with many secrets. Each list has the
+     * longest secret first.
+     */
     private final Map<String, List<String>> byPrefix;
 
     public SecretRedactor(Collection<String> secrets) {
@@ -68,8 +73,9 @@ public final class SecretRedactor {
     }
 
     /**
-     * Returns the text without secrets, cut to the whole lines that fit into {@code charsMax} and a note. The text is cut
-     * between lines and after redaction, because a part of a secret would not be recognized.
+     * Removes the secrets, and then truncates the text to the whole lines that fit into {@code charsMax}. A truncated
+     * text ends with a note that says so. Truncating first could cut a secret in two, and its first part would go
+     * unrecognized.
      */
     public String redact(String text, int charsMax) {
         String redacted = redact(text);

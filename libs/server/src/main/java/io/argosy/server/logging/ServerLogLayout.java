@@ -20,7 +20,10 @@ public final class ServerLogLayout extends PatternLayout {
 
     private LogFormat format = LogFormat.TEXT;
 
-    /** Called by Logback. An unknown name selects text, in which the launcher then reports the mistake. */
+    /**
+     * Sets the log format; called by Logback. An unknown name falls back to text, and the server's launcher reports the
+     * mistake.
+     */
     public void setFormat(String name) {
         format = LogFormat.parse(name).orElse(LogFormat.TEXT);
     }

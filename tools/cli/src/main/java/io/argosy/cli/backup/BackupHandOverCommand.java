@@ -78,7 +78,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
                         + " backup promote --take-over --yes");
     }
 
-    /** Fails before any broker group is stopped if one of them could not complete the hand-over. */
+    /** Fails unless every broker group can complete the hand-over. Called before any of them stops serving clients. */
     private static void requireAllReady(AdminClient admin, BrokerGroupFanOut each) {
         List<Row> rows = new DescribeBackup().run(admin, each).items();
         each.requireAll("a hand-over needs all broker groups");

@@ -20,7 +20,7 @@ final class BackupSettingsCommands {
     private BackupSettingsCommands() {}
 
     private static ClusterChange withWindow(Action action, @Nullable Duration window) {
-        // The request uses zero for "unchanged", so the broker could not reject it.
+        // Reject a zero window here. In the request, zero means "unchanged", so the broker would accept it.
         CommandFailure.usageIf(window != null && window.isZero(), "the backup window must be from 1m to 3650d");
         return new ChangeBackup(action, Optional.ofNullable(window));
     }

@@ -88,7 +88,7 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
                 new ProgressLine("journal records and checkpoints of " + group, common.progress())) {
             return archive.verify(read, (timeline, done, total) -> {
                 progress.add(1);
-                // A log has no progress line, so it gets a note for each tenth of a long verification.
+                // Without a terminal there is no live progress line. Print a note every 10 % of a long verification.
                 if (common.progress().isEmpty()
                         && progress.elapsed().toSeconds() >= 5
                         && 10 * done / total > 10 * (done - 1) / total) {

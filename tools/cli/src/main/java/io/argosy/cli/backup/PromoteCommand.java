@@ -134,7 +134,10 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                         : " and starts a copy without a backup");
     }
 
-    /** Waits until a replica has replayed the backup, for as long as the replay advances, and returns that replica. */
+    /**
+     * Waits until one replica of the broker group has replayed the backup, and returns that replica. There is no
+     * timeout while a replay is running.
+     */
     private Replica awaitReplay(AdminClient admin, AdminClient probe, RestoringGroup first) {
         int shownPercent = -1;
         RestoringGroup group = first;
@@ -177,7 +180,10 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         return group;
     }
 
-    /** Promotes at one replica. That replica may have been promoted meanwhile, and then no longer serves the request. */
+    /**
+     * Sends the promotion request to one replica. A replica that is already promoted no longer serves that request, so
+     * each attempt first checks the replica's state.
+     */
     private Promotion promote(AdminClient admin, String address) {
         var request = PromoteStandbyRequest.newBuilder().setTakeOver(takeOver).build();
         Promotion promotion = admin.withRetries(
@@ -200,7 +206,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         return promotion;
     }
 
-    /** Waits until the broker group has committed the entry that follows the restored ones. */
+    /** Waits until the promoted broker group has a leader and has committed its first entry after the restored log. */
     private void awaitLeader(AdminClient probe, RestoringGroup group, Promotion promotion) {
         long endNanos = System.nanoTime() + common.timeout().toNanos();
         while (group.refreshed(probe).replicas().stream()

@@ -102,7 +102,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
                             .flatMap(group -> group.replicas.stream())
                             .anyMatch(member -> member.address.equals(replica.address));
             if (!known) {
-                // Asking again throws the replica's own error, with its exit code.
+                // If the replica was unreachable, this repeated request throws the real error, with its exit code.
                 admin.describeAt(replica.address);
                 throw CommandFailure.rejected("the broker at " + replica.address + " is not being restored: a restore"
                         + " needs restore.from and empty data directories on all replicas of the broker group");
@@ -113,8 +113,8 @@ record RestoringGroup(String name, List<Replica> replicas) {
     }
 
     /**
-     * Returns the admin addresses of a replica's broker group. The replica keeps the address that the operator gave,
-     * which may be the only one that is reachable from here.
+     * Returns the admin addresses of all replicas in the given replica's broker group. For the given replica, it uses
+     * the address that the operator typed, because its advertised address may be unreachable from here.
      */
     private static List<String> withGivenAddress(Replica replica) {
         RestoreInfo restore = replica.restore().orElseThrow();

@@ -193,7 +193,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
         return values.stream().map(value -> yaml(value.toString())).collect(Collectors.joining(", ", "[", "]"));
     }
 
-    /** Returns a YAML scalar. A JSON string is a valid one. */
+    /** Formats text as a YAML scalar. Text that needs quotes is written as a JSON string, which is valid YAML. */
     private static String yaml(String text) {
         return PLAIN_YAML.matcher(text).matches()
                 ? text

@@ -21,8 +21,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The replica that a broker configuration describes. A command reaches it and its broker group through the admin ports
- * and with the broker's own credentials, so it needs no name server and no connection options.
+ * The replica that a broker's configuration file describes. A command can use that file to reach the replica and its
+ * broker group at their admin ports, with the broker's credentials. It then needs no name server and no connection
+ * options.
  */
 record LocalReplica(BrokerConfig config) {
 
@@ -68,7 +69,10 @@ record LocalReplica(BrokerConfig config) {
                 replicas);
     }
 
-    /** For a member that was added at an address which the file does not list, assumes the usual port layout. */
+    /**
+     * Returns a member's admin address. If the configuration file does not list the member, assumes that its admin port
+     * is its peer port plus one.
+     */
     private String adminAddress(MemberInfo member) {
         Optional<HostPort> added = Optional.of(member.getPeerAddress())
                 .filter(text -> !text.isEmpty())

@@ -8,7 +8,7 @@ import io.argosy.admin.change.ClusterChange;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Runs changes of the admin library, and turns a change that some broker group missed into a failure. */
+/** Applies configuration changes to the cluster, and fails if a change reaches only some of the broker groups. */
 record ChangeRunner(AdminClient admin, Consumer<String> notes) {
 
     void note(String text) {

@@ -158,7 +158,7 @@ final class ClusterSettingsPlanner {
                 secrets.put(name, secret.getBytes(UTF_8));
             }
         } catch (IOException | InvalidPathException e) {
-            // The file is needed only once, so later runs may be on machines that do not have it.
+            // An unreadable file is an error only if the user has no secret yet. Later runs may lack the file.
             if (user.getSecretsCount() == 0) {
                 plan.reject(subject + "cannot read " + from.get().value() + ": "
                         + (e instanceof IOException failure ? FileErrorText.of(failure) : e.getMessage()));
@@ -166,7 +166,10 @@ final class ClusterSettingsPlanner {
         }
     }
 
-    /** Only the holder of the cluster secret can decrypt the stored secrets for this comparison. */
+    /**
+     * Warns if the user's stored secret differs from the one in the file. The check is skipped without the cluster
+     * secret, which is needed to decrypt stored secrets.
+     */
     private void warnIfDifferent(User.Builder user, String secret, Path file) {
         Optional<UserSecretCipher> cipher =
                 admin.hasSecret() ? UserSecretCipher.of(before, admin.secret()) : Optional.empty();

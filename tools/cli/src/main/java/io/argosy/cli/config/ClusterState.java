@@ -34,7 +34,10 @@ final class ClusterState {
     /** A topic in each broker group that hosts it, by broker group name. */
     record TopicState(SortedMap<String, TopicInfo> places) {
 
-        /** A topic that does not exist. Its settings are the defaults that no broker configuration can change. */
+        /**
+         * The state of a topic that does not exist. It reports only the fixed default settings, not those that depend
+         * on the broker configuration.
+         */
         static final TopicState ABSENT = new TopicState(new TreeMap<>());
 
         private static final TopicInfo DEFAULTS = TopicInfo.newBuilder()
@@ -129,7 +132,10 @@ final class ClusterState {
         return name.startsWith(ResourceNames.REDRIVE_PREFIX) || ResourceNames.isToolGroup(name);
     }
 
-    /** Returns the newest explicit settings of the selected consumer groups. Each group costs one request. */
+    /**
+     * Returns the explicitly set settings of the selected consumer groups. If broker groups disagree, the newest
+     * settings win. Sends one request per consumer group to each broker group.
+     */
     SortedMap<String, ConfigureGroupRequest> groups(Predicate<String> selected) {
         BinaryOperator<ConfigureGroupRequest> newer =
                 BinaryOperator.maxBy(Comparator.comparingLong(ConfigureGroupRequest::getChangedMillis));

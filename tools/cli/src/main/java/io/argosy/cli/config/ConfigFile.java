@@ -61,8 +61,8 @@ record ConfigFile(String label, Path directory, String text) {
     }
 
     /**
-     * Decodes UTF-16 or UTF-8. Bytes of another encoding become U+FFFD, which is harmless in a comment. In a name or a
-     * value, that character causes an error with the line.
+     * Decodes UTF-16 or UTF-8. Bytes of any other encoding become the replacement character U+FFFD. That is harmless in
+     * a YAML comment, and is later reported as an error in a name or a value.
      */
     private static String decode(byte[] bytes) {
         int start = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);

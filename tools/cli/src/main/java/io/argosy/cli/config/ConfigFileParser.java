@@ -29,10 +29,12 @@ final class ConfigFileParser {
     /** The prefix of top-level keys that are ignored, so that they can hold YAML anchors. */
     private static final String EXTENSION_PREFIX = "x-";
 
-    /** Ends the expansion of a mapping that merges itself. */
+    /** The maximum nesting of YAML merge keys. It stops the endless expansion of a mapping that merges itself. */
     private static final int MERGE_DEPTH_MAX = 16;
 
-    /** Bounds the work and memory for a file in which aliases multiply. */
+    /**
+     * The maximum number of entries after YAML aliases are expanded. Nested aliases could otherwise exhaust the memory.
+     */
     private static final int ENTRIES_MAX = 2_000_000;
 
     private final ConfigFile file;
@@ -49,9 +51,10 @@ final class ConfigFileParser {
     }
 
     /**
-     * Combines all documents of all files, or fails with a list of their errors.
+     * Combines all YAML documents of all files, or fails with a list of their errors.
      *
-     * @param prune whether unlisted resources will be removed, in which case each file must be visibly complete
+     * @param prune whether unlisted resources will be removed. Each YAML file must then end with {@code ...}, to prove
+     *     that it was not truncated.
      */
     static DesiredConfig parse(List<ConfigFile> files, boolean prune) {
         DesiredConfig config = new DesiredConfig();
@@ -78,7 +81,8 @@ final class ConfigFileParser {
             return;
         }
         documents.forEach(this::parseDocument);
-        // A file that was cut off between two lines is valid YAML. JSON needs no marker, because it ends with a brace.
+        // A truncated YAML file can still be valid, so --prune requires the end marker "...". JSON is exempt, because
+        // truncated JSON does not parse.
         boolean isJson = documents.get(documents.size() - 1) instanceof MappingNode last
                 && last.getFlowStyle() == FlowStyle.FLOW;
         if (prune && !isJson && !file.hasEndMarker()) {

@@ -73,14 +73,17 @@ final class ConfigSchema {
             topic -> Optional.of(topic.queues()).filter(count -> count > 0),
             AlterTopicRequest.Builder::setQueueCount);
 
-    /** Has no setter, because {@link TopicPlanner} places topics with other requests. */
+    /**
+     * The broker groups that host a topic. The setter does nothing, because {@link TopicPlanner} changes this with
+     * separate requests.
+     */
     static final Setting<TopicState, AlterTopicRequest.Builder, List<String>> BROKER_GROUP = Setting.optional(
             "broker-group",
             ValueType.NAMES,
             topic -> Optional.of(topic.hosts()).filter(hosts -> !hosts.isEmpty()),
             (request, hosts) -> {});
 
-    /** The number of broker groups. Has no setter, like {@link #BROKER_GROUP}. */
+    /** The number of broker groups that host a topic. The setter does nothing, as for {@link #BROKER_GROUP}. */
     static final Setting<TopicState, AlterTopicRequest.Builder, Integer> BROKER_GROUP_COUNT = Setting.optional(
             "groups",
             ValueType.count(1, Short.MAX_VALUE),
@@ -118,7 +121,10 @@ final class ConfigSchema {
                             topic -> topic.settings().getPermission(),
                             AlterTopicRequest.Builder::setPermission)));
 
-    /** The state of a consumer group is the request that would reproduce its explicit settings. */
+    /**
+     * The section for consumer groups. A consumer group's current settings are represented by the request that would
+     * set them.
+     */
     static final Section<ConfigureGroupRequest, ConfigureGroupRequest.Builder> GROUPS = new Section<>(
             "groups",
             "group",
@@ -164,7 +170,10 @@ final class ConfigSchema {
                                     ConfigureGroupRequest::getAckTimeoutMillis,
                                     ConfigureGroupRequest.Builder::setAckTimeoutMillis))));
 
-    /** Is never exported, and has no setter, because {@link ClusterSettingsPlanner} reads and encrypts the secret. */
+    /**
+     * The file that holds a user's secret. This setting is never exported. Its setter does nothing, because
+     * {@link ClusterSettingsPlanner} reads and encrypts the secret.
+     */
     static final Setting<UserEntry, UserEntry, String> SECRET_FROM =
             Setting.optional("secret-from", ValueType.TEXT, entry -> Optional.empty(), (entry, file) -> {});
 
@@ -231,7 +240,10 @@ final class ConfigSchema {
         return value == 0 ? Optional.empty() : Optional.of(value);
     }
 
-    /** A single {@code 0s} means the default. Two of them have the effect of one delay of zero, which the API can set. */
+    /**
+     * Returns a consumer group's retry delays for an export. A single delay of zero is written as two zeros, which have
+     * the same effect. In a file, a single {@code 0s} would mean "use the default".
+     */
     private static List<Long> delays(ConfigureGroupRequest group) {
         List<Long> millis = List.copyOf(group.getDelays().getMillisList());
         return millis.equals(List.of(0L)) ? List.of(0L, 0L) : millis;

@@ -6,8 +6,9 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.regex.Pattern;
 
 /**
- * Writes an export as YAML. Unlike the YAML library, which follows YAML 1.2, it also quotes words such as {@code on}
- * and {@code 007}, because many tools that edit such files follow YAML 1.1 and would turn them into booleans or numbers.
+ * Writes an exported configuration as YAML. It quotes words such as {@code on} and {@code 007}, which YAML 1.1 tools
+ * would turn into booleans or numbers. The YAML library is not used, because it follows YAML 1.2 and does not quote all
+ * of them.
  */
 final class ConfigYamlWriter {
 

@@ -92,7 +92,8 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
                 ObjectNode values = ConfigSchema.TOPICS.export(topic);
                 values.remove(ConfigSchema.BROKER_GROUP_COUNT.name());
                 if (cluster.brokerGroups().size() == 1) {
-                    // Without the name, the file also fits a cluster whose broker group has another name.
+                    // Omit the name of the only broker group, so that the file also applies to a cluster that names it
+                    // differently.
                     values.remove(ConfigSchema.BROKER_GROUP.name());
                 }
                 topics.set(name, values);

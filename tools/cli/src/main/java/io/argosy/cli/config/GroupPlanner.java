@@ -53,7 +53,7 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             if (!e.isMissing()) {
                 throw e;
             }
-            // A group of broadcasting consumers is listed, but is not stored until it is created.
+            // A consumer group with only broadcasting consumers appears in listings without being stored. Create it.
             runner.apply(new ConfigureGroup(request.toBuilder().setCreate(true).build()), List.of());
         }
     }

@@ -32,7 +32,7 @@ record Setting<S, B, V>(
         return new Setting<>(name, type, getter, setter, 0);
     }
 
-    /** Returns the given setting with the feature that a change of its value requires. */
+    /** Returns a copy of the setting that can be changed only when the cluster supports the given feature. */
     static <S, B, V> Setting<S, B, V> since(Feature feature, Setting<S, B, V> setting) {
         return new Setting<>(setting.name, setting.type, setting.getter, setting.setter, feature.level());
     }

@@ -81,7 +81,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 value -> LongNode.valueOf(value));
     }
 
-    /** A count whose default is stored as 0. */
+    /** Returns the type of a count that may also be written as "default", which is stored as 0. */
     static ValueType<Integer> countOrDefault(int max) {
         String expected = "a whole number from 1 to " + max + ", or " + DEFAULT;
         return scalar(
@@ -89,7 +89,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 value -> value == 0 ? TextNode.valueOf(DEFAULT) : LongNode.valueOf(value));
     }
 
-    /** A limit whose absence is stored as 0. */
+    /** Returns the type of a limit that may also be written as "none", which is stored as 0. */
     static ValueType<Long> quota() {
         return scalar(
                 text -> text.equalsIgnoreCase("none")
@@ -103,14 +103,16 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
         return scalar(text -> parseDuration(text, min, max, ""), millis -> TextNode.valueOf(formatDuration(millis)));
     }
 
-    /** A duration in milliseconds whose default is stored as 0. */
+    /** Returns the type of a duration, stored in milliseconds. The word "default" is stored as 0. */
     static ValueType<Long> durationOrDefault(Duration min, Duration max) {
         return scalar(
                 text -> meansDefault(text) ? 0L : parseDuration(text, min, max, ", or " + DEFAULT),
                 millis -> TextNode.valueOf(millis == 0 ? DEFAULT : formatDuration(millis)));
     }
 
-    /** A list of durations in milliseconds whose default is stored as an empty list. */
+    /**
+     * Returns the type of a list of durations, stored in milliseconds. The word "default" is stored as an empty list.
+     */
     static ValueType<List<Long>> durationsOrDefault(int countMax, Duration max) {
         return new ValueType<>(
                 true,

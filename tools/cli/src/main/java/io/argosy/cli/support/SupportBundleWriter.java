@@ -71,8 +71,9 @@ final class SupportBundleWriter {
                                 .sum()) {
             throw rejections.get(0);
         }
-        // Only brokers know the users' secrets, so the following files must hold no free text. The health checks of
-        // consumer groups would quote operators' notes and consumers' errors, which can quote a message.
+        // The CLI does not know the users' secrets and cannot redact them, so these files must hold no free text. The
+        // consumer group health checks are therefore skipped: they quote operators' notes and consumers' errors, which
+        // may contain a message.
         addPart(
                 "status.json",
                 each -> new DescribeCluster(false)

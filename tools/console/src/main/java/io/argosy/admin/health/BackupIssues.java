@@ -19,7 +19,7 @@ final class BackupIssues {
 
     /** @param answers the statuses of the replicas of the broker group */
     static List<HealthIssue> of(String group, List<DescribeReplicaResponse> answers) {
-        // The leader knows most. Without one, the replicated state still shows gaps and a fence.
+        // Prefer the leader's status, which is the most complete. A follower's still shows gaps and hand-overs.
         return answers.stream()
                 .max(Comparator.comparingLong(DescribeReplicaResponse::getTerm)
                         .thenComparing(own -> own.getLeaderId() == own.getReplicaId())

@@ -88,7 +88,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             .jsonIfSet("damage", row -> row.backup.getDamage())
             .jsonIfSet("problem", row -> row.backup.getProblem());
 
-    /** Returns the window as it is written on the command line, such as "7d" or "90m". */
+    /** Returns how far back the backup must be restorable, in command-line notation such as "7d" or "90m". */
     public static String windowText(BackupInfo backup) {
         Duration window = Duration.ofMillis(backup.getWindowMillis());
         return window.equals(Duration.ofDays(window.toDays())) ? window.toDays() + "d" : Durations.format(window);
@@ -100,7 +100,9 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                 : Optional.of(Instant.ofEpochMilli(millis).toString());
     }
 
-    /** Rounds up, so that the time that the user sees is restorable. */
+    /**
+     * Formats the earliest restorable time, rounded up to a whole second so that the displayed time is restorable too.
+     */
     private static Optional<String> firstWholeSecond(long millis) {
         return millis == 0
                 ? Optional.empty()
