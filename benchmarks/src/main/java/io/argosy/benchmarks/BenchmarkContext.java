@@ -83,8 +83,8 @@ record BenchmarkContext(
     record Measured(MeasurementSeries slices, Histogram latencies) {}
 
     /**
-     * Waits for the warm-up, then measures the running load in intervals. Stops once enough intervals were undisturbed
-     * by other processes on the machine.
+     * Waits for the warm-up, then measures the running load in intervals. An interval counts only if other processes on
+     * the machine did not disturb it. Stops once enough intervals count.
      */
     Measured measure(LoadStatistics counters) {
         warmUp();

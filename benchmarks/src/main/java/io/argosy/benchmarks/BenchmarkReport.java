@@ -113,8 +113,8 @@ final class BenchmarkReport {
     }
 
     /**
-     * Returns whether the scenario's results are unreliable because, in at least one run, other processes loaded the
-     * machine during every measurement interval.
+     * Returns whether the scenario's results are unreliable. They are if, in any run, other processes loaded the
+     * machine during all of that run's measurement intervals.
      */
     private boolean noisy(String row) {
         return entries.stream()

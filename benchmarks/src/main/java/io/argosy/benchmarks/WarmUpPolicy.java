@@ -29,8 +29,8 @@ record WarmUpPolicy(int stepsMin, int stepsMax) {
     }
 
     /**
-     * Returns whether the CPU time per message has stopped falling. That is the case if its median over the last
-     * quarter of the warm-up steps is at most 3% below its median over the previous quarter.
+     * Returns whether the CPU time per message has stopped falling. Splits the warm-up steps into quarters, and
+     * compares the medians of the last two. A drop of at most 3% counts as stable.
      */
     static boolean isStable(List<Double> cpuPerMessage) {
         int steps = cpuPerMessage.size();

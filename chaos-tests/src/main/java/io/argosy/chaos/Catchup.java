@@ -44,8 +44,9 @@ public final class Catchup implements Callable<Integer> {
     private static final int SEGMENT_MIB_MAX = 256;
 
     /**
-     * When this test looks for lost messages, it ignores this many message numbers, starting at the oldest retained
-     * message. Messages are not stored exactly in send order, so retention may have deleted a few in that range.
+     * The check for lost messages ignores this many messages, starting at the oldest one that retention has kept.
+     * Messages are not stored exactly in send order, so retention may have deleted a few that were sent slightly later
+     * than that one.
      */
     private static final int ORDER_SLACK = 1000;
 

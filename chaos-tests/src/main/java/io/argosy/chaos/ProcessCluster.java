@@ -125,12 +125,12 @@ public class ProcessCluster implements AutoCloseable {
         script("wipe", Integer.toString(replica));
     }
 
-    /** Starts a new replica and makes it a voter of the group. */
+    /** Starts a new replica and makes it a voter of the Raft group. */
     public void add(int replica) {
         script("add", Integer.toString(replica));
     }
 
-    /** Removes a replica from the group and stops it. */
+    /** Removes a replica from the Raft group and stops it. */
     public void remove(int replica) {
         script("remove", Integer.toString(replica));
     }

@@ -24,8 +24,8 @@ final class BrokerGroupHistoryChecker {
     static final long IN_FLIGHT_MILLIS = 10_000;
 
     /**
-     * How long clients may keep sending to a broker group after an operator starts to drain it for removal. Clients
-     * refresh their routes every 30 s; the other 5 s cover route propagation and in-flight sends.
+     * How long clients may keep sending to a broker group after an operator starts to drain it for removal. This is the
+     * clients' route refresh interval of 30 s, plus 5 s for route propagation and in-flight sends.
      */
     static final long ROUTES_MILLIS = 35_000;
 

@@ -37,9 +37,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * A chaos test with two broker groups. It kills and restarts one group, then drains and removes a group that holds
- * unread messages, delayed messages and open transactions. All client types send and consume throughout. The seed
- * determines the affected groups and the timing.
+ * A chaos test with two broker groups. First it kills and restarts one broker group. Then it drains and removes a
+ * broker group that holds unread messages, delayed messages and open transactions. All client types send and consume
+ * throughout. The seed determines which broker groups are affected, and when.
  */
 @Command(name = "groups", mixinStandardHelpOptions = true)
 public final class GroupsRun implements Callable<Integer> {

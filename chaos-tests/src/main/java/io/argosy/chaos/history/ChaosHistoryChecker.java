@@ -303,7 +303,8 @@ public final class ChaosHistoryChecker {
             }
             Long before = read.newest.get(key);
             if (before != null && before > id) {
-                // A message whose send had an unknown outcome may be stored out of order.
+                // Report the reordering only if the send was acknowledged, or if this kind of message must always be in
+                // order. Otherwise a send with an unknown outcome may have been stored late.
                 if (sort == ChaosMessageKind.ORDERED || block.fate(i) == RecordedSendOutcome.STORED) {
                     report(GuaranteeViolation.DISORDER, text(id) + " comes after number " + (int) (long) before, id);
                 }
@@ -390,9 +391,9 @@ public final class ChaosHistoryChecker {
     }
 
     /**
-     * Reports a message that was dead-lettered before it had used up its delivery attempts. Three cases are allowed: a
-     * failover counted one extra attempt, an operator moved a stuck message, or retention deleted the unacknowledged
-     * message, which dead-letters it immediately.
+     * Reports a message that was dead-lettered before it had used up its delivery attempts. That is allowed in three
+     * cases. A failover may have counted one extra attempt. An operator may have moved the message by hand. Or
+     * retention was deleting the unacknowledged message, which dead-letters it immediately.
      */
     private void checkDeadLetter(DeadLetter letter) {
         Block block = ledger.block(letter.id);

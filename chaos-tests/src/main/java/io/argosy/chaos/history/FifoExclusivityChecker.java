@@ -21,15 +21,15 @@ final class FifoExclusivityChecker {
     private static final long SECOND = 1_000_000_000;
 
     /**
-     * How long a client process must have been suspended before this checker accepts a redelivery of its messages. The
-     * broker drops a client after 12 s without contact. This value is lower, because the last contact may precede the
-     * suspension.
+     * If a client process was suspended for at least this long, the broker may redeliver its messages. The broker drops
+     * a client after 12 s without contact. This value is lower, because the last contact may have been before the
+     * suspension began.
      */
     private static final long AWAY_NANOS = 10 * SECOND;
 
     /**
-     * The minimum time that this checker requires between a delivery made during a fault and the redelivery of the same
-     * message. The broker waits 30 s. This value is lower, because the client may have buffered the first delivery
+     * A message that was delivered during a fault may be redelivered, but only after at least this time. The broker
+     * actually waits 30 s. This value is lower, because the client may have buffered the first delivery for a while
      * before recording it.
      */
     private static final long AGAIN_NANOS = 20 * SECOND;

@@ -9,9 +9,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A compact table of everything recorded about each message. It uses 32 bytes per message plus 21 per consumer group,
- * in blocks so that it grows without copying. Times are 32-bit milliseconds that start at {@link #BEGIN_MILLIS}; 0
- * means unset.
+ * A compact table of everything recorded about each message. A message takes 32 bytes, plus 21 bytes for each consumer
+ * group. The table is allocated in blocks, so that it grows without copying. Times are stored as 32-bit milliseconds,
+ * where {@link #BEGIN_MILLIS} is the start of the test and 0 means unset.
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class MessageHistoryTable {

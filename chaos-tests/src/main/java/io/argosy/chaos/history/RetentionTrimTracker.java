@@ -25,8 +25,8 @@ final class RetentionTrimTracker {
     }
 
     /**
-     * Notes a message that was found when the test read all queues at the end. If it is the oldest message left in a
-     * queue that retention has trimmed, its send time bounds the send times of the deleted messages.
+     * Notes a message that the test found when it read all queues at the end. Retention deletes a queue's oldest
+     * messages first. The oldest remaining message therefore shows how late the deleted ones can have been sent.
      */
     void found(int place, long offset, Block block, int i) {
         if (begins.getOrDefault(place, -1L) == offset) {

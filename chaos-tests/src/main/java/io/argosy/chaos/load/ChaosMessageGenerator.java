@@ -29,8 +29,8 @@ final class ChaosMessageGenerator implements AutoCloseable {
     private static final int GROUPS = 40;
 
     /**
-     * The approximate number of messages sent to one FIFO message group before the generator replaces it with a new
-     * group. Groups are replaced only if the test is configured with more than {@code GROUPS} of them.
+     * The approximate number of messages sent to one FIFO message group (ordering key) before the generator moves on to
+     * a new key. This applies only if the test uses more than {@code GROUPS} keys in total.
      */
     private static final int MESSAGES_OF_GROUP = 6;
 

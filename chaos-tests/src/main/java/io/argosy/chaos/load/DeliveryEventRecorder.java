@@ -14,12 +14,13 @@ import java.util.concurrent.ThreadLocalRandom;
 final class DeliveryEventRecorder {
 
     /**
-     * The time that a deliberately slow consumer spends on one message. It exceeds the time after which the broker
-     * redelivers a message that it suspects was lost on the way to the consumer.
+     * The time that a deliberately slow consumer spends on one message. The broker redelivers a message if it suspects
+     * that the delivery was lost. This time is longer than the broker waits for that, to test that slow processing is
+     * not mistaken for a loss.
      */
     private static final int LONG_MILLIS = 40_000;
 
-    /** The consumers deliberately process one FIFO message in this many very slowly. */
+    /** On average, one of every {@code LONG_OF} FIFO messages is deliberately processed very slowly. */
     private static final int LONG_OF = 100;
 
     /**

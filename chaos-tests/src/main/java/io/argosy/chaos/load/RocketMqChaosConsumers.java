@@ -28,8 +28,8 @@ final class RocketMqChaosConsumers implements AutoCloseable {
     private static final Duration INVISIBLE = Duration.ofSeconds(30);
 
     /**
-     * The time after receiving a batch at which the consumer skips the batch's remaining messages. It is well below the
-     * time at which the broker redelivers those messages to other consumers.
+     * If a received batch is older than this, the consumer skips its remaining messages. The limit is well below the
+     * time after which the broker redelivers them to other consumers.
      */
     private static final long FRESH_NANOS = Duration.ofSeconds(15).toNanos();
 
@@ -81,7 +81,8 @@ final class RocketMqChaosConsumers implements AutoCloseable {
     /**
      * Records a delivery and returns whether to acknowledge the message.
      *
-     * @param failsOf the consumer deliberately fails the first delivery of one message in this many
+     * @param failsOf how rarely the consumer fails on purpose: the first delivery fails for one of every
+     *     {@code failsOf} messages
      */
     private boolean isDone(ChaosConsumerGroup group, MessageView view, int failsOf) {
         OptionalLong id = recorder.got(group, body(view), 0);

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A stress workload in which the consumers of a group use different filters, as during a rolling update. Eight consumer
- * groups read a backlog of 800,000 messages. In each group, one consumer selects 1 message in 10,000, and another
- * slowly consumes all messages.
+ * A stress workload in which the members of a consumer group use different filters, as during a rolling update. Eight
+ * consumer groups read a backlog of 800,000 messages. Each has two consumers: one selects 1 message in 10,000, and the
+ * other slowly consumes all messages.
  */
 final class FilterConflictWorkload implements StressWorkload {
 

@@ -46,8 +46,9 @@ final class ChaosRunExecutor {
     private static final Duration START = Duration.ofMinutes(5);
 
     /**
-     * The consumer lag that the test regards as normal, in seconds of traffic. Some lag is expected, because some
-     * messages are delayed and others wait behind a failed message.
+     * The consumer lag that the test regards as normal, expressed as the number of seconds in which the producers send
+     * that many messages. Some lag is expected, because some messages are delayed and others wait behind a failed
+     * message.
      */
     private static final long NORMAL_LAG_SECONDS = 8;
 

@@ -160,8 +160,8 @@ enum ChaosScenario {
     }
 
     /**
-     * Returns the extra pause between two faults. The pause gives the broker time to confirm with consumers which of
-     * its deliveries arrived.
+     * Returns the extra pause between two faults. During the pause, the broker can ask consumers which messages reached
+     * them, and redeliver the others.
      */
     long calmMillis() {
         return this == S13 || this == S14 ? 8_000 : 0;
@@ -250,9 +250,9 @@ enum ChaosScenario {
     }
 
     /**
-     * Returns the step, if any, to run after all faults. The upgrade scenario (S9) ends by upgrading all replicas.
-     * Otherwise a leader on Argosy's first release would take three hours to redeliver a message that was lost on its
-     * way to a consumer.
+     * Returns the step, if any, to run after all faults. The upgrade scenario (S9) ends by upgrading all replicas, so
+     * that the test need not wait for Argosy's first release. That release takes three hours to redeliver a message
+     * that was lost on its way to a consumer.
      */
     Optional<ChaosFault> last(ProcessCluster now) {
         return this == S9

@@ -15,8 +15,9 @@ final class ClientFaults {
             context -> context.clients().whilePaused(any(context), context::sustainFault));
 
     /**
-     * Suspends a client process and kills the leader meanwhile. The suspension is so long that the broker reassigns the
-     * client's queues and asks other producers about the client's open transactions.
+     * Suspends a client process and kills the leader meanwhile. The suspension lasts long enough for the broker to give
+     * up on the client. The broker then reassigns the client's queues, and asks other producers about its open
+     * transactions.
      */
     static final ChaosFault ZOMBIE =
             new ChaosFault("a client stands still for 16 s, and the leader dies meanwhile", Kind.CLIENT, context -> {

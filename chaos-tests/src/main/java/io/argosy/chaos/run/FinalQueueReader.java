@@ -146,8 +146,9 @@ final class FinalQueueReader implements AutoCloseable {
     }
 
     /**
-     * Reads the output topic of the consume-and-send consumers, and records each message there as a delivery to those
-     * consumers. Call this only once. Returns false if retention has deleted part of that topic.
+     * Finds out which messages the {@code PROCESSING} consumer group has processed. That group copies each message to
+     * an output topic, so every message found there is recorded as a delivery. Call this only once. Returns false if
+     * retention has deleted part of the output topic.
      */
     boolean results() {
         boolean whole = true;

@@ -100,8 +100,8 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> named) {
 
     /**
      * Sends a request to each of the given broker groups in parallel. Returns the successful responses by broker group
-     * name, in the order of {@code brokerGroups}. A broker group that responds "not found" or "already exists" is left
-     * out.
+     * name, in the order of {@code brokerGroups}. A response of "not found" or "already exists" is left out of the
+     * result.
      */
     <Q, R extends Message> Map<String, R> askEach(
             Collection<String> brokerGroups, MethodDescriptor<Q, R> method, Function<String, Q> request, String what) {

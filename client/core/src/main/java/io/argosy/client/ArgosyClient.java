@@ -250,7 +250,9 @@ public final class ArgosyClient implements AutoCloseable {
             return this;
         }
 
-        /** Sets the RocketMQ resource namespace that is sent with topic and group names. The default is empty. */
+        /**
+         * Sets the RocketMQ resource namespace that is sent with topic and consumer group names. The default is empty.
+         */
         public Builder namespace(String name) {
             namespace = name;
             return this;

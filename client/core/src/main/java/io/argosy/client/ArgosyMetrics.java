@@ -32,9 +32,9 @@ import java.util.function.Function;
 public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
 
     /**
-     * The maximum number of Micrometer timers for sends, and separately for listener calls. Timers are created per
-     * topic name, even for topics that do not exist, so names from external input could otherwise create any number of
-     * them.
+     * The maximum number of Micrometer timers. The limit applies once to sends and once to listener calls. Each topic
+     * name gets its own timers, even if the topic does not exist. Without a limit, names from external input could
+     * create any number of timers.
      */
     static final int TIMERS_MAX = 1_000;
 

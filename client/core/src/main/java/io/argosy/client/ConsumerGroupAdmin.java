@@ -83,8 +83,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
         String what = "configuring consumer group " + change.getName();
         Map<String, ConfigureGroupResponse> done =
                 new TreeMap<>(scope.askEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
-        // Where creating the consumer group failed because a consumer has just created it with default settings, update
-        // it instead.
+        // Creating the consumer group fails in a broker group where a consumer has just auto-created it. Update its
+        // settings there instead.
         done.putAll(scope.askEach(
                 brokerGroups.stream().filter(where -> !done.containsKey(where)).toList(),
                 AdminGrpc.getConfigureGroupMethod(),
@@ -106,8 +106,9 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
     }
 
     /**
-     * Throws if the consumer group has consumers connected to the given broker group. A deletion first checks every
-     * broker group this way, so that the consumer group is not deleted in some broker groups and kept in others.
+     * Throws if the consumer group has consumers that are connected to the given broker group. Before deleting a
+     * consumer group, the caller runs this check on every broker group. Otherwise the deletion could succeed in some
+     * broker groups and fail in others.
      */
     private void requireNoConsumer(String brokerGroup, String name) {
         List<ClientInfo> consumers = scope.at(brokerGroup, "listing consumers").connectedClients(name);
@@ -165,8 +166,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
         if (knowing.isEmpty()) {
             throw AdminBrokerGroupTargets.noGroup(request.getGroup());
         }
-        // Some broker groups may host the topic without knowing the consumer group yet. Create it there first, or the
-        // offset reset would skip their queues and consumers would read those from the beginning.
+        // A broker group may host the topic without knowing the consumer group yet. Create the consumer group there
+        // first. Otherwise the offset reset would skip those queues, and consumers would read them from the beginning.
         configure(
                 withTopic.stream().filter(where -> !knowing.containsKey(where)).toList(),
                 knowing,

@@ -43,8 +43,8 @@ public record GroupLag(
     }
 
     /**
-     * Adds the lag that another broker group reports for the same consumer group. Consumer counts are not added,
-     * because the same consumers connect to both broker groups.
+     * Adds the lag that another broker group reports for the same consumer group. The numbers of consumers are not
+     * added up, because each consumer connects to both broker groups and would be counted twice.
      */
     GroupLag plus(GroupLag other) {
         Map<String, Long> lags = new TreeMap<>(lagByTopic);

@@ -72,8 +72,9 @@ public final class GroupOptions {
     }
 
     /**
-     * Applies when the consumers of one group use different filters. Sets how long the broker keeps the messages that
-     * match a disconnected consumer's filter for that consumer. Zero restores the default of one day.
+     * Sets how long the broker remembers the filter of a disconnected consumer. This matters if the members of a
+     * consumer group use different filters: messages that match only that filter are kept for the consumer during this
+     * time. Zero restores the default of one day.
      */
     public GroupOptions keepFilters(Duration time) {
         return new GroupOptions(request.toBuilder()

@@ -51,7 +51,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
     private static final long SOON_MILLIS = 20;
 
-    /** How often a waiting poll checks whether a broker group was replaced, and how often a reload is retried. */
+    /**
+     * The interval at which a blocked poll checks whether a broker group has been recreated or restored from a backup.
+     * It is also the delay before a failed offset lookup for such a broker group is retried.
+     */
     private static final Duration RECHECK = Duration.ofSeconds(1);
 
     /**
@@ -99,7 +102,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private final Condition filled = lock.newCondition();
     private final Map<QueueRef, QueuePrefetcher> readers = new LinkedHashMap<>();
     private final Map<String, FetchStreamClient> fetchLinks = new HashMap<>();
-    /** The UUID of each broker group, by name, to which the positions of its queues refer. */
+    /**
+     * The UUID that each broker group had when the consumer began to read from it, by name. If the UUID changes, the
+     * broker group was restored or recreated, and the read positions in it are no longer valid.
+     */
     private final Map<String, ByteString> groupUuids = new HashMap<>();
 
     private final Deque<QueuePrefetcher> withMessages = new ArrayDeque<>();
@@ -182,7 +188,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         return positions;
     }
 
-    /** Returns the positions that can be committed: all except those that refer to a replaced broker group. */
+    /**
+     * Returns the read positions that can be committed. Omits those in a broker group that has since been recreated or
+     * restored from a backup.
+     */
     Map<QueueRef, Long> validPositions() {
         Map<QueueRef, Long> positions = new LinkedHashMap<>();
         locked(() -> {
@@ -195,8 +204,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     }
 
     /**
-     * Reloads the positions in each broker group whose UUID has changed. Such a group was restored from a backup or
-     * created again, and uses the old group's later offsets for other messages.
+     * Looks up the read positions again for each broker group whose UUID has changed. Such a broker group was restored
+     * from a backup or recreated, so the same offsets may now hold different messages.
      */
     private void reloadIfReplaced() {
         for (Map.Entry<String, ByteString> known : groupUuids.entrySet()) {
@@ -313,15 +322,20 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     }
 
     /**
-     * Prefetches the messages of one queue. At any time it waits for at most one event: a fetch response or a retry
-     * timer. Each wait gets a new sequence number, {@code turn}, and events with an older number are discarded. This
-     * prevents reading messages twice and waiting for a canceled request. Guarded by the enclosing buffer's lock.
+     * Prefetches the messages of one queue. Guarded by the enclosing buffer's lock.
+     *
+     * <p>It waits for at most one event at a time: a fetch response or a retry timer. Each wait gets a new number,
+     * {@code turn}, and an event with an older number is discarded. A late response to a canceled request therefore
+     * cannot deliver messages twice.
      */
     private abstract class QueuePrefetcher {
         final QueueRef queue;
         long position;
         long nextFetch;
-        /** Whether {@link #position} refers to a replaced broker group, and the new position is being looked up. */
+        /**
+         * Whether {@link #position} is invalid because the broker group was restored or recreated. A lookup of the new
+         * position is then in progress.
+         */
         boolean reloading;
 
         private int turn;
@@ -341,7 +355,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             fetch();
         }
 
-        /** Restarts at the consumer group's offset in the current broker group, unless that would skip messages. */
+        /**
+         * Restarts reading after the queue's broker group was restored or recreated. Reading continues at the consumer
+         * group's stored offset, unless that would skip messages.
+         */
         void reload() {
             stop();
             reloading = true;
@@ -415,9 +432,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         /**
-         * Handles a fetch response or an expired retry timer by running the action under the lock. Does nothing if the
-         * event is outdated, that is, if {@code forTurn} is not the sequence number of the request or timer now
-         * awaited.
+         * Runs the action under the lock, to handle a fetch response or an expired retry timer. {@code forTurn} is the
+         * number of that request or timer. If a newer one has been started since, the event is outdated and is ignored.
          */
         void arrived(int forTurn, Runnable action) {
             lock.lock();
@@ -659,8 +675,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             }
 
             /**
-             * Returns the number of bytes that this range counts toward the prefetch buffer's limit. A minimum size
-             * applies, because a range has no payload if its messages are meant only for another consumer group.
+             * Returns the number of bytes that this range counts toward the prefetch buffer's limit. Even a range
+             * without a payload counts as a few bytes. Such a range stands for messages that were resent to a different
+             * consumer group only.
              */
             int bytes() {
                 return Math.max(RUN_BYTES_MIN, fetched.payload().remaining());

@@ -114,8 +114,8 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
-     * Ends the subscription to a topic, and hands its queues over to the other consumers of the group. Offsets are
-     * committed in the same way as by {@link #close}.
+     * Ends the subscription to a topic, and hands its queues over to the other members of the consumer group. Offsets
+     * are committed in the same way as by {@link #close}.
      */
     public void unsubscribe(String topic) {
         shared.unsubscribe(topic);
@@ -123,8 +123,10 @@ public final class PullConsumer implements AutoCloseable {
 
     /**
      * Assigns all queues of the topic. Each is read from its committed offset, or from the beginning if there is none.
-     * Queues that are added later are assigned within 30 seconds. The queues of a broker group that has left the
-     * cluster, or has been down for minutes, are unassigned; they resume at their positions if it returns.
+     * Queues that are added later are assigned within 30 seconds.
+     *
+     * <p>If a broker group leaves the cluster or is down for minutes, its queues are unassigned. If it returns, reading
+     * resumes where it stopped.
      */
     public void assignTopic(String topic) {
         List<QueueRef> queues = client.queues(topic);
@@ -315,8 +317,8 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
-     * The strategy that divides a topic's queues among the consumers of a group. If those consumers ask for different
-     * strategies, {@link #STICKY} is used.
+     * The strategy that divides a topic's queues among the members of a consumer group. If the members ask for
+     * different strategies, {@link #STICKY} is used.
      */
     public enum Sharing {
         /** Balances the queues, and moves as few as possible when a consumer joins or leaves. */

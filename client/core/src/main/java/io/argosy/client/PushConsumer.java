@@ -166,8 +166,8 @@ public final class PushConsumer implements AutoCloseable {
         private final int number;
 
         /**
-         * The ID by which the broker recognizes a repeated receive request. The ID changes only after messages have
-         * arrived, so that the broker can resend the same messages if its response was lost.
+         * The ID by which the broker recognizes a retried receive request. The consumer keeps the same ID until
+         * messages arrive. If a response was lost, the broker can then resend the same messages.
          */
         private String attemptId = UUID.randomUUID().toString();
 
@@ -269,10 +269,11 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     /**
-     * Returns how many messages the next receive request asks for. Each request reserves cache space for that many
-     * messages, so large requests could starve the requests for other topics and broker groups. A request therefore
-     * exceeds the broker's suggested size only if all concurrent requests together still fit in half of the cache. It
-     * never exceeds an equal share of the whole cache.
+     * Returns how many messages the next receive request asks for. A request reserves cache space for that many
+     * messages, so a large one could starve the requests for other topics and broker groups.
+     *
+     * <p>The result is normally the size that the broker suggests. It is larger only while all concurrent requests
+     * together fit in half of the cache. It never exceeds the cache size divided by the number of concurrent requests.
      */
     private int batch() {
         int loopsNow = Math.max(1, loops.size());

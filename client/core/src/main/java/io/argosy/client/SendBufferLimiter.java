@@ -18,8 +18,9 @@ final class SendBufferLimiter {
     private final ReentrantLock lock = new ReentrantLock(true);
     private final Condition spaceAvailable = lock.newCondition();
     /**
-     * The number of threads waiting for buffer space, changed only under the lock. A thread increments it before its
-     * last check for space, and {@code release} reads it after freeing space, so no wake-up is lost.
+     * The number of threads waiting for buffer space, changed only under the lock. A waiting thread increments it first
+     * and then checks for space once more. {@code release} frees space first and then reads it. One of the two
+     * therefore sees the other, and no wake-up is lost.
      */
     private volatile int waiters;
 

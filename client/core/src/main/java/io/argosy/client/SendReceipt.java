@@ -66,8 +66,8 @@ public final class SendReceipt {
 
     /**
      * Returns the message's offset in its queue, or -1 if it is unknown. A delayed or transactional message has no
-     * offset yet. Rarely, the offset is also unknown because the broker dropped a retry as a duplicate and no longer
-     * remembered the original's offset.
+     * offset yet. In rare cases the offset of a retried send is also unknown: the broker recognized the retry as a
+     * duplicate, but no longer remembered where it had stored the message.
      */
     public long queueOffset() {
         return queueOffset;

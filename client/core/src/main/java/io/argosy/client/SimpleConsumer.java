@@ -111,14 +111,14 @@ public final class SimpleConsumer implements AutoCloseable {
                 Optional.empty();
 
         /**
-         * Whether the topic of the latest request is hosted by several broker groups. If so, a group without messages
-         * responds early, and this receive operation then tries the next group.
+         * Whether the topic of the latest request is hosted by several broker groups. If so, a broker group without
+         * messages responds early, and this receive operation then tries the next one.
          */
         private volatile boolean spread;
 
         /**
          * Whether this receive operation is still asking each of the topic's broker groups for the first time. These
-         * first requests do not long-poll, so that an empty group does not delay the others.
+         * first requests do not long-poll, so that a broker group without messages does not delay the others.
          */
         private volatile boolean firstPass;
 

@@ -162,9 +162,11 @@ public final class Together {
 
     /**
      * Chooses the exception to report for a failed atomic send. If an earlier attempt may have stored the messages, the
-     * failure is reported as an unknown outcome. One error is reported unchanged: "invalid receipt handle" within the
-     * deduplication window. It proves that nothing was stored, because the broker would otherwise have recognized the
-     * retry as a duplicate.
+     * outcome is reported as unknown.
+     *
+     * <p>The error "invalid receipt handle" is an exception, as long as the broker still remembers earlier attempts.
+     * Had one of them succeeded, the broker would have treated the retry as a duplicate instead of returning this
+     * error. So nothing was stored, and the error is reported unchanged.
      */
     private RuntimeException reportedFailure(RuntimeException failure) {
         boolean known = origin.link.nanoTime() - firstSentNanos < DEDUP_WINDOW.toNanos();

@@ -33,9 +33,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Sends a producer's transaction decisions (commit or rollback) to the cluster. A decision is normally sent immediately
- * in its own request. Decisions are batched if the broker group already has the maximum number of requests in flight,
- * or if the application makes them in the send callbacks of one message batch. Thread-safe.
+ * Sends a producer's transaction decisions (commit or rollback) to the cluster. Thread-safe.
+ *
+ * <p>A decision is normally sent immediately in its own request. Decisions are batched in two cases: while the maximum
+ * number of requests to the broker group is in flight, and when the application makes them in the send callbacks of one
+ * message batch.
  */
 final class TransactionDecisionSender {
 
@@ -43,17 +45,17 @@ final class TransactionDecisionSender {
     private static final int ENDS_MAX = 1024;
 
     /**
-     * The maximum number of commits and rollbacks that brokers accept in one request, for messages that were sent in
-     * batches. Large requests help: if one request commits a whole batch, the broker can make its messages visible as
-     * one batch.
+     * The maximum number of commits and rollbacks that brokers accept in one request. The limit applies to
+     * transactional messages that were sent in batches. It is high so that one request can commit a whole batch, which
+     * the broker then keeps together as one batch.
      */
     private static final int TICKETS_MAX = 10_000;
 
     private static final long SINGLY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * A commit or rollback that waits to be sent. It needs no timer of its own: the requests ahead of it have earlier
-     * deadlines, so it leaves the queue by its own deadline.
+     * A commit or rollback that waits to be sent. It needs no timeout timer while it waits. The requests ahead of it
+     * have earlier deadlines, so they all end before its own deadline.
      */
     private record PendingDecision<T>(T decision, String topic, long deadlineNanos, CompletableFuture<Void> result) {
 
@@ -313,8 +315,10 @@ final class TransactionDecisionSender {
 
     /**
      * Completes the future of each commit or rollback with its status from the response. Those that the leader was too
-     * busy to process are resent in a separate request, which bypasses the queue and so delays no others. If the leader
-     * is too busy for all of them, it rejects the whole request instead, and the normal retry with backoff applies.
+     * busy to process are resent at once, in a separate request that delays no others.
+     *
+     * <p>This cannot loop forever. A leader that is too busy for all of them rejects the whole request instead, which
+     * is then retried with backoff.
      */
     private static <T> void completeAll(
             List<PendingDecision<T>> ends, List<Status> results, Consumer<List<PendingDecision<T>>> askAgain) {

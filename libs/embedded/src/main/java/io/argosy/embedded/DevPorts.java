@@ -80,8 +80,8 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
     }
 
     /**
-     * Returns whether all ports of the cluster are free. The check stops at the first port in use, because it briefly
-     * binds each port, which could keep another cluster's restarting replica from binding that port.
+     * Returns whether all ports of the cluster are free. The check briefly binds each port, which could disturb another
+     * cluster that is restarting a replica on it. It therefore stops at the first port that is in use.
      */
     public boolean areFree() {
         return all().allMatch(DevPorts::isFree);

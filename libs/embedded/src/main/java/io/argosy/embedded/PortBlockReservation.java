@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reserves a block of ports for one cluster, even while that cluster's servers are not running. The reservation
- * consists of keeping one otherwise unused port of the block bound (the marker port). It is respected by this class in
- * every process on the machine, and ends at the latest when the process exits.
+ * Reserves a block of ports for one cluster, even while that cluster's servers are not running. To reserve a block,
+ * this class keeps one otherwise unused port of it bound (the marker port). Other processes that use this class skip a
+ * block whose marker port is bound. The reservation ends when the process exits, at the latest.
  */
 public final class PortBlockReservation implements AutoCloseable {
 
@@ -49,8 +49,8 @@ public final class PortBlockReservation implements AutoCloseable {
         for (int base = SEARCH_FROM; base < SEARCH_TO; base += BLOCK) {
             PortBlockReservation claim =
                     new PortBlockReservation(DevPorts.from(base).withGroups(groups));
-            // Reserve the block before testing whether its ports are free. The test briefly binds each port, which in
-            // another cluster's block could keep a restarting replica from binding its port.
+            // Reserve the block first, and only then test whether its ports are free. The test briefly binds each port.
+            // In a block that belongs to another cluster, that could make a restarting replica fail to bind its port.
             if (claim.bindMarkers() && claim.ports.areFree()) {
                 return claim;
             }

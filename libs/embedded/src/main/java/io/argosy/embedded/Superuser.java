@@ -73,9 +73,9 @@ public record Superuser(String name, String secret) {
     }
 
     /**
-     * Sends the cluster settings that contain the new user, and returns whether they are stored. If the response says
-     * that a retry is outdated, that also counts as stored, because only an earlier attempt can have changed the
-     * settings.
+     * Sends the cluster settings that contain the new user, and returns whether they are stored. A version conflict
+     * also counts as success. Nobody else changes the settings of a new cluster, so the conflict means that an earlier
+     * attempt of this request was applied.
      */
     private static boolean isStored(ReplaceSettingsRequest request, ManagedChannel channel) {
         AdminStatus status = AdminGrpc.newBlockingStub(channel)

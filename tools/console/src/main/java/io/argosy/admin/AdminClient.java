@@ -162,8 +162,9 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /**
-     * Runs a request against each broker group in parallel. A broker group that has lost its connection to the name
-     * servers is probably down, so it gets only one short attempt. If all have lost it, all get the normal timeout.
+     * Runs a request against each broker group in parallel. A broker group that is not connected to the name servers is
+     * probably down, so it gets only one short attempt. If no broker group is connected, all of them get the normal
+     * timeout.
      *
      * @return one supplier per broker group that waits for its result, as in {@link ParallelRequests#ask}
      */
@@ -383,8 +384,8 @@ public final class AdminClient implements AutoCloseable {
                 time.markUnresponsive(address);
                 channel.shutdown(); // Reconnecting detects the replica's recovery sooner than another request would.
             }
-            // The cluster secret authenticates one connection. A channel that has reconnected to a restarted broker is
-            // unauthenticated, or cannot be used until its backoff ends.
+            // Authentication with the cluster secret is valid for one connection only. After a broker restart, the
+            // cached channel is either unauthenticated or still waiting to reconnect.
             Status.Code code = e.getStatus().getCode();
             if (hasSecret() && (code == Status.Code.UNAUTHENTICATED || code == Status.Code.UNAVAILABLE)) {
                 channels.remove(address, channel);

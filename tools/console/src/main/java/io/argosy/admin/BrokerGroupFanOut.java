@@ -286,9 +286,9 @@ public final class BrokerGroupFanOut {
     }
 
     /**
-     * Returns the broker group whose name is encoded in a transaction ID or in the recall handle of a delayed message.
-     * If no selected broker group has that name, returns any available one, which will reject the handle with a proper
-     * error.
+     * Returns the broker group that issued a handle, which is a transaction ID or the token for canceling a delayed
+     * message. The handle contains the broker group's name. If no selected broker group has that name, returns any
+     * available one, so that it rejects the handle with a proper error.
      */
     public Group issuerOf(AdminClient admin, String handle) {
         List<Group> groups = groups(admin);

@@ -20,8 +20,8 @@ final class RequestTimeBudget {
     private static final Duration STEP_MIN = Duration.ofSeconds(1);
 
     /**
-     * A replica that has timed out before gets at most 1/N of the request timeout to accept a connection, where N is
-     * this number.
+     * Shortens the connect timeout for a replica that has timed out before: it gets at most the request timeout divided
+     * by this number.
      */
     private static final int SILENT_PARTS = 5;
 
@@ -74,8 +74,8 @@ final class RequestTimeBudget {
     }
 
     /**
-     * Returns the time allowed for connecting to a replica. A frozen or powered-off replica uses up all of this time,
-     * so it may be only a part of what is left.
+     * Returns the time allowed for connecting to a replica. This may be only a part of the remaining time, because a
+     * frozen or powered-off replica would use all of it.
      *
      * @param othersFollow whether other replicas remain to be tried; half of the remaining time is reserved for them
      */

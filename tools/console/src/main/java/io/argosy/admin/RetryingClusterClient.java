@@ -146,7 +146,8 @@ public final class RetryingClusterClient implements AutoCloseable {
 
     /**
      * Returns a builder for a producer whose sends time out after {@code --timeout}. If the cluster has not responded
-     * to this client yet, the time already spent waiting is deducted, but at most half of the timeout.
+     * to this client yet, the time already spent waiting for it is deducted. At least half of the timeout always
+     * remains.
      */
     public Producer.Builder producer() {
         Duration half = access.timeout().dividedBy(2);

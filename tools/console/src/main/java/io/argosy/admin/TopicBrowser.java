@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TopicBrowser implements AutoCloseable {
 
-    /** The consumer group for browsing messages. The protocol requires one; this group never commits an offset. */
+    /** The consumer group for browsing messages. The protocol requires one, but no offset is ever committed for it. */
     public static final String READER_GROUP = "argosy-cli-reader";
 
     /** Selects the offset at which reading starts in a queue. */
@@ -180,8 +180,8 @@ public final class TopicBrowser implements AutoCloseable {
     }
 
     /**
-     * Returns whether all queues have been read to their current end. If no messages arrive although this returns
-     * false, the cluster is slow rather than the topic idle.
+     * Returns whether all queues have been read to their current end. If this is false and still no messages arrive,
+     * the cause is a slow cluster and not an idle topic.
      */
     public boolean isAtEnd() {
         return consumer.assigned().stream()

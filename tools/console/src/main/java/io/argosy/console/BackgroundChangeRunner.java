@@ -18,9 +18,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * Runs the web console's cluster changes on background threads, so that a long one, such as a rate-limited dead-letter
- * redrive, can outlive its HTTP request. The number of threads is limited. So that one user cannot take them all, a
- * user's command is rejected once that user occupies as many threads as remain free.
+ * Runs the web console's cluster changes on background threads. A long change, such as a rate-limited dead-letter
+ * redrive, can thus outlive its HTTP request.
+ *
+ * <p>The number of threads is limited, and one user must not take them all. A user's command is therefore rejected if
+ * that user already occupies at least as many threads as are still free.
  */
 final class BackgroundChangeRunner implements AutoCloseable {
 

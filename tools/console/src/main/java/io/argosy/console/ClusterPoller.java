@@ -71,8 +71,8 @@ final class ClusterPoller implements AutoCloseable {
     private final Map<String, GroupStatsSample> before = new HashMap<>();
 
     /**
-     * The statistics of the dead-letter topics and their redrive offsets when dead letters were last counted. The count
-     * is repeated only if they change.
+     * The state of the dead-letter topics when their messages were last counted: their statistics, and how far they had
+     * been redriven. Counting is repeated only if this state changes.
      */
     private List<Object> letterSigns = List.of();
 

@@ -84,8 +84,9 @@ final class ConsoleAuthenticator {
         try {
             var caller = backend.reader().report(new DescribeCurrentUser()).caller();
             if (!caller.getUser().equals(user)) {
-                // The cluster authenticated a different user than the one entered, so reject the login. This happens if
-                // the entered name cannot be signed, and the cluster falls back to the console's own TLS certificate.
+                // Reject the login, because the cluster authenticated a different user than the one entered. This
+                // happens if requests cannot be signed with the entered name. The cluster then identifies the caller by
+                // the console's own TLS certificate.
                 return JsonResponse.error(403, "there is no such user");
             }
         } catch (CommandFailure e) {

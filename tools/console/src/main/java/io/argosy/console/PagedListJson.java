@@ -67,7 +67,9 @@ final class PagedListJson {
         };
     }
 
-    /** Returns the requested sort order. The default is critical groups first, then lagging groups, then the rest. */
+    /**
+     * Returns the requested sort order of consumer groups. By default, critical ones come first, and then lagging ones.
+     */
     static Comparator<GroupSummary> groupOrder(Map<String, String> query) {
         Comparator<GroupSummary> byName = Comparator.comparing(GroupSummary::name);
         Comparator<GroupSummary> byLag = Comparator.comparingLong(

@@ -115,7 +115,6 @@ final class ArchiveSession {
         open.ifPresent(parts -> parts.checkpoints.abandon());
     }
 
-
     private void openJournal() {
         if (journal.isReady()) {
             journal.run("open the journal", this::resumeOrBegin, next -> next.run());
@@ -288,7 +287,6 @@ final class ArchiveSession {
         log.error("the backup has stopped: {}", divergence.get());
         phase = Phase.DIVERGED;
     }
-
 
     private void archive(OpenJournal parts, ChunkPipeline pipeline) {
         boolean handingOver = initial.mode() == BackupState.Mode.HANDING_OVER;

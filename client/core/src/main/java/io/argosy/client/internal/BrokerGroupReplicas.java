@@ -17,10 +17,12 @@ import org.jspecify.annotations.Nullable;
 final class BrokerGroupReplicas {
 
     /**
-     * The number of consecutive unanswered leader lookups, with a timeout of 500 ms each, after which the client treats
-     * the broker group as down. Connection state is not enough, because a connection to a powered-off machine appears
-     * open for much longer. A lower limit would mistake a slowly starting broker group for a failed one, and resending
-     * to another group would duplicate messages.
+     * The client treats the broker group as down after this many leader lookups in a row have timed out. Each lookup
+     * waits 500 ms. The connection state alone cannot tell, because a connection to a powered-off machine appears open
+     * for much longer.
+     *
+     * <p>With a lower limit, a slowly starting broker group would count as down. Its messages would then be resent to
+     * another broker group, and could be duplicated.
      */
     private static final int UNANSWERED_MAX = 10;
 
@@ -80,7 +82,7 @@ final class BrokerGroupReplicas {
         unanswered.updateAndGet(before -> silent ? Math.min(before + 1, UNANSWERED_MAX) : 0);
     }
 
-    /** Records whether a replica of this group reported a leader. */
+    /** Records whether a replica of this broker group reported a leader. */
     synchronized void recordLeadership(boolean hasLeader, long nowNanos) {
         if (leaderlessNanos < 0) {
             leaderlessSinceNanos = nowNanos;
@@ -89,7 +91,7 @@ final class BrokerGroupReplicas {
     }
 
     /**
-     * Returns whether the group has no leader and is unlikely to elect one soon.
+     * Returns whether the broker group has no leader and is unlikely to elect one soon.
      *
      * @param down the number of replicas that refuse connections
      */
@@ -97,7 +99,7 @@ final class BrokerGroupReplicas {
         return leaderlessNanos >= (2 * down >= replicas.size() ? 0 : ELECTION_NANOS_MAX);
     }
 
-    /** Returns the group's UUID, which is empty until a server has reported it. */
+    /** Returns the broker group's UUID, which is empty until a server has reported it. */
     synchronized ByteString uuid() {
         return groupUuid;
     }

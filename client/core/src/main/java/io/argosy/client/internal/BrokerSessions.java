@@ -40,10 +40,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one producer or consumer registered with each broker group that it uses; such a registration is called a
- * session. The client sends its settings on RocketMQ's bidirectional Telemetry gRPC stream, which is reopened after
- * failures. It also sends a heartbeat every 10 s, and a termination notice on close. No operation waits for a session:
- * the client uses defaults until the broker's settings arrive. Thread-safe.
+ * Keeps one producer or consumer registered with each broker group that it uses. Such a registration is called a
+ * session. Thread-safe.
+ *
+ * <p>The client sends its settings on RocketMQ's bidirectional Telemetry gRPC stream, and reopens that stream after a
+ * failure. It also sends a heartbeat every 10 s, and a termination notice on close. No operation waits for a session:
+ * the client uses defaults until the broker's settings arrive.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 public final class BrokerSessions implements AutoCloseable {

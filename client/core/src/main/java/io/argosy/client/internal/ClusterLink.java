@@ -238,9 +238,9 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /**
-     * Returns whether the broker group accepts version 2 of the batch format, which delayed and transactional batches
-     * need. The client learns this shortly after it first sees the group in a route, or seconds after the group's
-     * feature level is raised. Once true, the result stays true. This method is cheap.
+     * Returns whether the broker group accepts version 2 of the batch format, which is needed to batch delayed and
+     * transactional messages. This reads a cached value. It becomes true shortly after the client first sees the broker
+     * group, or a few seconds after an upgrade enables that format. Once true, it stays true.
      */
     public boolean takesBatchVersion2(String group) {
         return leaders.batchVersion(group) >= CompactBatch.VERSION_2;
@@ -268,9 +268,9 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /**
-     * Requests the cluster description from one server after another until one responds, or fails with the last
-     * server's error. The timeout is divided among the servers not yet tried. A lone server gets the whole timeout,
-     * because a newly started process on a busy machine needs seconds for its first call.
+     * Requests the cluster description from one server after another until one responds. Fails with the last server's
+     * error if none does. Each attempt gets an equal share of the remaining time. If there is only one server, it gets
+     * the whole timeout, because the first call of a new process can take seconds on a busy machine.
      */
     public CompletableFuture<DescribeClusterResponse> describeCluster(Duration timeout) {
         return describeCluster(new HashSet<>(), nanoTime() + timeout.toNanos());
@@ -292,8 +292,8 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /**
-     * Returns all broker groups and starts tracking them, so that requests can also go to groups that host none of this
-     * client's topics.
+     * Returns all broker groups and starts tracking their leaders. Requests can then also go to broker groups that host
+     * none of this client's topics.
      */
     CompletableFuture<List<GroupView>> discoverGroups(Duration timeout) {
         return describeCluster(timeout).thenApply(cluster -> {

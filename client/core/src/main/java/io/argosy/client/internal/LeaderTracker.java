@@ -23,11 +23,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the replicas and the leader of each broker group that the client uses. Thread-safe.
  *
- * <p>When a connection is lost or a server reports no leader, the client polls the group's replicas, starting at 20 ms
- * intervals and backing off, until one names a leader whose connection is not known to be broken. Meanwhile, requests
- * go to any other replica, which holds them until there is a leader. If a server is unresponsive, the other replicas
- * are asked whether it is still the leader ({@link UnresponsiveLeaderDetector}). In addition, each group is polled every 5 s, to
- * detect membership changes and leader changes that break no connection.
+ * <p>The client searches for the leader when a connection is lost or a server reports no leader. It polls the replicas,
+ * at first every 20 ms and then less often. The search ends when a replica names a leader whose connection is not known
+ * to be broken. Meanwhile, requests go to any other replica, which holds them until there is a leader.
+ *
+ * <p>If a server is unresponsive, the other replicas are asked whether it is still the leader
+ * ({@link UnresponsiveLeaderDetector}). Each broker group is also polled every 5 s, to detect membership and leader
+ * changes that break no connection.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
 final class LeaderTracker {
@@ -154,9 +156,9 @@ final class LeaderTracker {
     }
 
     /**
-     * Asks another replica who the leader is, because the server {@code silent} does not respond. The client does not
-     * move away from an unresponsive follower: that follower may just be waiting for the leader to answer a forwarded
-     * request, as any other follower would.
+     * Asks another replica who the leader is, because the server {@code silent} does not respond. Requests move away
+     * from that server only if it was the leader and has been replaced. A silent follower may just be waiting for the
+     * leader, so another follower would be no faster.
      */
     void askOthers(String name, HostPort silent) {
         group(name)
@@ -223,9 +225,9 @@ final class LeaderTracker {
     }
 
     /**
-     * Updates the known leaders from the cluster description that {@code server} returned. Whether the group
-     * {@code asked} has a leader is recorded only if that server is one of the group's replicas, because other servers
-     * cannot be sure.
+     * Updates the known leaders from the cluster description that {@code server} returned. If that server is a replica
+     * of the broker group {@code asked}, also records whether that broker group has a leader. Other servers'
+     * information on that may be outdated.
      */
     private void learn(DescribeClusterResponse cluster, BrokerGroupReplicas asked, HostPort server) {
         learn(cluster);
@@ -260,9 +262,9 @@ final class LeaderTracker {
     }
 
     /**
-     * Handles an unreachable broker group that the latest cluster description does not list. If a topic's route still
-     * contains the group, that route is refreshed. Otherwise the client stops polling the group until it appears in a
-     * route again.
+     * Handles an unreachable broker group that the latest cluster description does not list. Refreshes each topic route
+     * that still contains the broker group. If there is no such route, stops polling the broker group until it appears
+     * in a route again.
      */
     private void handleMissing(BrokerGroupReplicas group) {
         List<String> topics = link.routes().topicsIn(group.name());

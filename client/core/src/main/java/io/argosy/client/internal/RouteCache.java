@@ -138,8 +138,8 @@ final class RouteCache {
         if (known == null || known.queues(group) == count) {
             queueCounts.put(key, new ReportedQueueCount(count, now));
         } else if (before == null || now - before.askedNanos >= AGAIN_NANOS) {
-            // Remember the cached route's queue count instead of the broker's, so that the next report triggers another
-            // refresh if the route is still outdated.
+            // Remember the queue count of the cached route, not the count that the broker reported. If the refreshed
+            // route is still outdated, the broker's next report then triggers another refresh.
             queueCounts.put(key, new ReportedQueueCount(known.queues(group), now));
             refresh(topic);
         }

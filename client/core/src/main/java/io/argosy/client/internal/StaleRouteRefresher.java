@@ -101,8 +101,10 @@ public final class StaleRouteRefresher {
 
     /**
      * Refreshes a topic's route several times over about three seconds. Called after a broker has told a consumer that
-     * it does not have the topic. The consumer cannot count on further errors to trigger more refreshes: a broker that
-     * auto-creates topics lets the next receive request wait for the topic instead of rejecting it.
+     * it does not have the topic.
+     *
+     * <p>One refresh may be too early, and the consumer may get no second error to trigger another. A broker that
+     * auto-creates topics holds the next receive request until the topic exists, instead of rejecting it.
      */
     public void watch(String topic) {
         if (watched.add(topic)) {

@@ -12,8 +12,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * Detects a frozen or partitioned leader, which keeps its connections open but does not respond. If an RPC stays
  * unanswered, this class asks the other replicas who the leader is. If the leader has changed, the RPCs to the old
- * leader are canceled so that they are retried on the new one. Long polls are canceled too, but never trigger the
- * question, because they are expected to wait. The timer runs only while RPCs are in flight.
+ * leader are canceled, so that they are retried on the new one.
+ *
+ * <p>An unanswered long poll is normal, and so does not start this check. It is still canceled if the leader has
+ * changed. The timer runs only while RPCs are in flight.
  */
 final class UnresponsiveLeaderDetector {
 

@@ -87,8 +87,9 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
     }
 
     /**
-     * Keeps the broker group's feature level from rising above {@code level}, by sending that limit to every reachable
-     * replica. The limit is effective as long as any one replica has it, so lifting it must also reach all replicas.
+     * Keeps the broker group's feature level (its data format version) from rising above {@code level}. The limit is
+     * sent to every reachable replica. One replica with the limit is enough to enforce it, so removing the limit later
+     * must reach all replicas.
      */
     private static void hold(AdminClient admin, Group group, int level) {
         CommandFailure.usageIf(

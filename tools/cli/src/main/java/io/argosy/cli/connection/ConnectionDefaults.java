@@ -16,9 +16,9 @@ import picocli.CommandLine.Model.OptionSpec;
 public final class ConnectionDefaults implements ConnectionOptionDefaults {
 
     /**
-     * Maps an option in a profile to the options that override it when the user gives them explicitly. For example,
-     * {@code --user} overrides the profile's {@code secret-file} and {@code user-secret-file}. Otherwise the command
-     * would log in with the cluster secret or with another user's secret.
+     * Maps each option of a connection profile to the options that disable it if the user gives them explicitly. For
+     * example, with {@code --user}, the profile's {@code secret-file} and {@code user-secret-file} are ignored.
+     * Otherwise the command would log in with the cluster secret or with another user's secret.
      */
     private static final Map<String, List<String>> SUPPRESSED_BY = Map.of(
             "secret-file", List.of("user", "tls-certificate"),

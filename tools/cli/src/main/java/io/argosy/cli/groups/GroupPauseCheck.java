@@ -31,9 +31,9 @@ public final class GroupPauseCheck {
     private GroupPauseCheck() {}
 
     /**
-     * Returns a notice for the user that says until when the consumer group is paused. If broker groups report
-     * different times, the latest is used. Returns empty if the consumer group is not paused or the brokers cannot be
-     * asked, for example without admin credentials.
+     * Returns a notice for the user that says until when the consumer group is paused. Each broker group is asked, and
+     * the latest time is used. Returns empty if the consumer group is not paused. Also returns empty if the brokers
+     * cannot be asked, for example without admin credentials.
      */
     public static Optional<String> sentence(ClusterConnectionOptions common, String name) {
         if (!common.isOperator()) {

@@ -341,8 +341,9 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     }
 
     /**
-     * Returns the timeout of a single request. Without {@code --idle} and {@code --until-end}, {@code --timeout} means
-     * how long to wait for new messages. It may then be too short for a request, so the default is used.
+     * Returns the timeout of a single request, which is normally {@code --timeout}. If neither {@code --idle} nor
+     * {@code --until-end} is given, {@code --timeout} instead means how long to wait for new messages. That may be too
+     * short for a request, so the default request timeout is used then.
      */
     private Duration requestTimeout() {
         boolean timeoutIsIdle = idle == null && !untilEnd;

@@ -21,8 +21,8 @@ final class CsvRowParser {
     static final String SEPARATORS = ",;\t";
 
     /**
-     * The constructor's {@code rest} argument that makes every cell end at a separator, so that no cell extends over
-     * the remainder of the line.
+     * The value of the constructor's {@code rest} argument for ordinary CSV parsing. Any other value is the index of a
+     * cell that takes the whole remainder of the line, including separators.
      */
     static final int NO_REST = -1;
 

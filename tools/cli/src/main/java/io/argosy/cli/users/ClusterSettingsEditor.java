@@ -256,8 +256,8 @@ public final class ClusterSettingsEditor {
     /** Applies the edit, and waits briefly until all replicas have the new settings. */
     public ClusterSettings change(SettingsEdit edit) {
         long startNanos = System.nanoTime();
-        // For each attempt, maps the settings that it read to the edited settings that it sent. If a retry reads
-        // settings that were sent earlier, that attempt was committed and only its response was lost.
+        // Remembers the settings that each attempt read, and the edited settings that it sent. A retry may read back
+        // settings that an earlier attempt sent. That attempt then succeeded, and only its response was lost.
         Map<ClusterSettings, ClusterSettings> sent = new HashMap<>();
         Set<ByteString> sealed = new HashSet<>();
         Optional<CommandFailure> failure = Optional.empty();
@@ -311,8 +311,8 @@ public final class ClusterSettingsEditor {
 
     /**
      * Fails if the change adds per-user limits, such as a maximum number of topics, that some broker group is too old
-     * to enforce. Only the CLI can check this, because the broker group that commits the change knows just its own
-     * feature level.
+     * to enforce. The check must be in the CLI, because the broker group that commits the change does not know the
+     * versions of the others.
      */
     private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> parts) {
         if (!ClusterSettingsValidator.addsTenantLimits(before, next)) {
@@ -397,9 +397,9 @@ public final class ClusterSettingsEditor {
     }
 
     /**
-     * Commits settings that name a new home, which is the broker group that handles all settings changes. Writes them
-     * to the current home if it has a leader, and otherwise to the new home. They supersede all other copies, because
-     * they carry a higher epoch number.
+     * Commits settings that name a new home, which is the broker group that handles all settings changes. They are
+     * written to the current home if it has a leader, and otherwise directly to the new home. Their version has a
+     * higher epoch, so they replace the copies in all other broker groups.
      */
     private boolean handOver(Group home, Group next, SettingsTable moved, OptionalLong changed) {
         try {

@@ -54,8 +54,8 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         each.deferUnreachable(settings.getOwn().getChangedMillis());
         if (request.equals(
                 ConfigureGroupRequest.newBuilder().setName(name).setCreate(true).build())) {
-            // Unreachable broker groups do not matter when all settings are defaults, because the first consumer
-            // auto-creates the same consumer group there.
+            // With default settings, it does not matter if a broker group was unreachable. The first consumer will
+            // auto-create an identical consumer group there.
             each.ignoreUnreachable();
         }
         if (request.hasAttempts() || request.hasDelays() || request.hasIfAllFail()) {

@@ -54,8 +54,9 @@ public final class GroupSettingsByBrokerGroup {
     }
 
     /**
-     * Builds the request that applies a settings change in one broker group. The request also creates the consumer
-     * group there if it exists only in other broker groups, or if the change itself is a creation.
+     * Builds the request that changes the consumer group's settings in one broker group. If the consumer group is
+     * missing there, the request creates it in two cases: it exists in another broker group, or the change itself is a
+     * creation.
      */
     ConfigureGroupRequest request(Group where, ConfigureGroupRequest change, long nowMillis) {
         List<ConfigureGroupRequest> all =

@@ -45,8 +45,9 @@ public final class MembershipOperations {
     private static final List<String> TRANSIENT =
             List.of("TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY", "NOT_HEARD_YET");
     /**
-     * The reasons with which the leader may reject the removal of a replica that is not a member. Besides
-     * UNKNOWN_REPLICA and an empty reason, these are the rejections that occur before the leader looks up the replica.
+     * The rejection reasons that the leader may give when asked to remove a replica that is not a member.
+     * UNKNOWN_REPLICA is the direct answer. The other named reasons come from checks that run before the leader looks
+     * up the replica.
      */
     private static final List<String> MAY_HIDE_UNKNOWN =
             List.of("", "UNKNOWN_REPLICA", "TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY");
@@ -261,8 +262,9 @@ public final class MembershipOperations {
     }
 
     /**
-     * Fails if the replica is not a member of the broker group, which is tested with a dry run of its removal. Ignores
-     * other reasons for rejecting the removal, because they may disappear once a replacement replica is a voter.
+     * Fails if the replica is not a member of the broker group. The test is a dry run of the replica's removal. Any
+     * other reason for rejecting the removal is ignored, because it may disappear once a replacement replica is a
+     * voter.
      */
     public static void checkMember(AdminClient admin, Group group, int id) {
         ChangeMembershipRequest request = removalDryRun(id);

@@ -116,14 +116,14 @@ public record UndoDeletion(
         };
         List<Group> places = List.copyOf(parts.keySet());
         if (places.size() > 1) {
-            // Dry-run the restore in all broker groups first, so that it does not succeed in only some. Each may reject
-            // it because of connected consumers that the others cannot see.
+            // First do a dry run in every broker group, so that the restore does not succeed in only some of them. A
+            // broker group may reject it because of consumers that only it can see.
             each.query(admin, places, where -> ask.apply(where, true));
             each.requireAll("so nothing was restored");
         }
         List<GroupResult<RestoreResult>> back = each.change(admin, places, where -> ask.apply(where, false));
-        // Only now delete the topic or consumer group of the same name in the remaining broker groups. Had it been
-        // deleted before the restore, clients would have auto-created it again.
+        // With --replace, a topic or consumer group of the same name must also be deleted in the broker groups that had
+        // nothing to restore. Do that only after the restore, or clients would auto-create it again.
         List<Group> elsewhere =
                 groups.stream().filter(group -> !parts.containsKey(group)).toList();
         if (replace && !elsewhere.isEmpty()) {
@@ -168,9 +168,9 @@ public record UndoDeletion(
     }
 
     /**
-     * Rejects running {@code undelete --replace} a second time. The first run restored A and deleted B, so a second run
-     * would restore B and delete A again. This case is detected because A, which has the name now, is older than the
-     * latest deletion.
+     * Rejects running {@code undelete --replace} a second time. The first run restored an old topic or consumer group
+     * and deleted the newer one of the same name. A second run would swap them back. A repetition is assumed if the
+     * resource that has the name now is older than the one that was deleted last.
      *
      * @param deleted all deletions of the name, newest first
      */
@@ -190,8 +190,8 @@ public record UndoDeletion(
     }
 
     /**
-     * Returns whether the existing topic or consumer group predates the deleted one of the same name. Compares their
-     * IDs if both are in the same broker group, and also compares timestamps.
+     * Returns whether the existing topic or consumer group is older than the deleted one of the same name. Timestamps
+     * are compared, and also IDs if both are in the same broker group.
      */
     private static boolean isOlder(GroupResult<CurrentNameHolder> holder, DeletedResource deleted) {
         CurrentNameHolder current = holder.answer();
@@ -247,9 +247,9 @@ public record UndoDeletion(
     }
 
     /**
-     * Tells the user about broker groups in which the topic or consumer group was not restored. Broker groups are
-     * restored together only if their deletion times are close. A delayed deletion or a wrong clock can therefore leave
-     * one out.
+     * Tells the user about broker groups in which the topic or consumer group is still deleted. A restore covers only
+     * the deletions that happened at about the same time. A delayed deletion or a wrong clock can therefore leave a
+     * broker group out.
      */
     private void sayWhatStaysDeleted(BrokerGroupFanOut each, List<DeletedResource> all, List<Group> elsewhere) {
         String where = all.stream()

@@ -47,8 +47,8 @@ public record AggregatedGroupStats(
         List<MemberConflict> conflicts) {
 
     /**
-     * Messages are reported as waiting for an offline consumer only once the oldest is this many seconds old. Younger
-     * messages are probably about to be delivered.
+     * The age in seconds that a message must reach before it is reported as waiting for an offline consumer. A younger
+     * message is probably about to be delivered.
      */
     private static final double WAITING_SECONDS = 2;
 
@@ -79,8 +79,8 @@ public record AggregatedGroupStats(
     public record FailureBackoff(Instant since, boolean refused) {
 
         /**
-         * Returns the earliest of the periods of failing deliveries that the broker groups report for a topic, or empty
-         * if none reports one.
+         * Returns since when all deliveries from a topic have been failing. If several broker groups report such a
+         * period, returns the earliest. Returns empty if none does.
          */
         public static Optional<FailureBackoff> of(List<TopicLag> parts) {
             return parts.stream()

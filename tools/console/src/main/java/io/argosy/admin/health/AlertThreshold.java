@@ -11,8 +11,8 @@ public enum AlertThreshold {
     REQUEST_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
     ANSWER_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
     /**
-     * The fraction of a broker's working memory that may be used for any one purpose before the alert fires. The broker
-     * itself caps each purpose at one half.
+     * The alert fires if one kind of work uses more than this fraction of a broker's working memory. The broker itself
+     * limits each kind to one half.
      */
     HELD_MEMORY_USE_SHARE(0.45, "ArgosyHeldMemoryFull"),
     HELD_MEMORY_SHARE(0.9, "ArgosyHeldMemoryFull"),

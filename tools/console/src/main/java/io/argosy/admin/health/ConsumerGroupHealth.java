@@ -9,33 +9,33 @@ import io.argosy.admin.health.AggregatedGroupStats.Backlog;
 public enum ConsumerGroupHealth {
     /** No statistics are available, because no leader responds or the leader runs an older version. */
     UNKNOWN,
-    /** The group keeps up: only recent and in-flight messages are unacknowledged. */
+    /** The consumer group keeps up: only recent and in-flight messages are unacknowledged. */
     KEEPS,
     PAUSED,
     /** Every delivery from one of the consumer group's topics fails, so the broker has throttled delivery. */
     ALL_FAIL,
-    /** The group has lag, and no consumer is connected. */
+    /** The consumer group has lag, and no consumer is connected. */
     NO_CONSUMER,
-    /** The group lags, but consumes faster than messages arrive. */
+    /** The consumer group lags, but consumes faster than messages arrive. */
     SHRINKS,
-    /** The group lags, and messages arrive faster than it consumes them. */
+    /** The consumer group lags, and messages arrive faster than it consumes them. */
     GROWS,
-    /** The group lags and has consumers, but has acknowledged nothing for about a minute. */
+    /** The consumer group lags and has consumers, but has acknowledged nothing for about a minute. */
     STANDS,
-    /** The group's lag is steady, or its consumption rate is not known yet. */
+    /** The consumer group lags. The lag is steady, or its trend is not known yet. */
     LATE,
-    /** The group keeps up, but a consumer's filter was rejected, so that consumer receives nothing from a topic. */
+    /** The consumer group keeps up, but one consumer receives nothing from a topic because its filter was rejected. */
     REFUSED_FILTER,
-    /** The group keeps up, but its consumers skip or duplicate messages because their settings conflict. */
+    /** The consumer group keeps up, but its consumers skip or duplicate messages because their settings conflict. */
     CONFLICT,
-    /** The group keeps up, except for failed messages that are being retried. */
+    /** The consumer group keeps up, except for failed messages that are being retried. */
     FAILING,
     /**
-     * The consumer group keeps up, except for messages that wait for offline consumers because only their filter
-     * matches them.
+     * The consumer group keeps up, except for messages that only the filter of an offline consumer matches. Those
+     * messages wait for that consumer.
      */
     ABSENT_FILTER,
-    /** The group keeps up, except in a topic to which its consumers no longer subscribe. */
+    /** The consumer group keeps up, except in a topic to which its consumers no longer subscribe. */
     LEFT_TOPIC;
 
     private static final double LATE_SECONDS = 10;
@@ -52,7 +52,7 @@ public enum ConsumerGroupHealth {
      */
     static final int IN_WORK_MAX = 32;
 
-    /** The time without an acknowledgement after which the group counts as stalled. */
+    /** The time without an acknowledgement after which a consumer group counts as stalled. */
     private static final double STALL_SECONDS = 55;
 
     /**
@@ -94,8 +94,8 @@ public enum ConsumerGroupHealth {
     }
 
     /**
-     * Returns whether the consumer group's lag may consist only of messages that are being processed. They must all be
-     * in flight, and the current rate must finish them within {@link #IN_WORK_SECONDS}.
+     * Returns whether the consumer group's lag is just work in progress. That requires all unacknowledged messages to
+     * be in flight. At the current rate, they must also be finished within {@link #IN_WORK_SECONDS}.
      */
     private static boolean isProcessing(GroupMeasurements facts) {
         Backlog wanted = facts.seen().wanted();

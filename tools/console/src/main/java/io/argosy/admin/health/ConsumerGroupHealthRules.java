@@ -171,7 +171,7 @@ public final class ConsumerGroupHealthRules {
         return new HealthIssue(kind, facts.name(), what, next, figures);
     }
 
-    /** Builds an issue whose description starts with the group's lag. */
+    /** Builds a health issue whose description starts with the consumer group's lag. */
     private HealthIssue behind(HealthIssueKind kind, String what, String next, ObjectNode figures) {
         Backlog wanted = seen.wanted();
         String text = "The lag is " + count(wanted.lag(), "message") + ", and the oldest is " + span(wanted.seconds())

@@ -105,8 +105,9 @@ public record GroupMeasurements(
     record BacklogHolder(String clientId, long messages) {}
 
     /**
-     * Returns the consumer that has received, but not acknowledged, more than half of the consumer group's backlog.
-     * Returns empty if there is none, or if it has few enough messages to be processing them all.
+     * Returns the consumer that holds more than half of the consumer group's backlog as received but unacknowledged
+     * messages. Returns empty if there is no such consumer. Also returns empty if it holds so few messages that it
+     * could be processing all of them.
      */
     Optional<BacklogHolder> backlogHolder() {
         long threshold = Math.max(ConsumerGroupHealth.IN_WORK_MAX, seen.wanted().lag() / 2);
@@ -121,7 +122,10 @@ public record GroupMeasurements(
         return seen.unread().lag();
     }
 
-    /** Returns the time until the group catches up at the current rates, or empty unless its lag is shrinking. */
+    /**
+     * Returns the seconds until the consumer group catches up at the current rates, or empty if its lag is not
+     * shrinking.
+     */
     public OptionalDouble etaSeconds() {
         return state() == ConsumerGroupHealth.SHRINKS
                 ? OptionalDouble.of(seen.wanted().lag() / (taking.orElseThrow() - arriving.orElseThrow()))
@@ -129,8 +133,10 @@ public record GroupMeasurements(
     }
 
     /**
-     * Predicts in how many seconds the consumer group's oldest unread message will be {@code limitSeconds} old, at the
-     * current rates. Returns 0 if it already is. Returns empty if the time is unknown or over a day, or if the consumer
+     * Predicts how many seconds remain until the consumer group's oldest unread message is {@code limitSeconds} old, at
+     * the current rates. Returns 0 if it is that old already.
+     *
+     * <p>Returns empty if the result is unknown or more than a day. There is also no prediction while the consumer
      * group is paused or all its deliveries fail.
      */
     public OptionalDouble lateInSeconds(double limitSeconds) {
@@ -154,8 +160,8 @@ public record GroupMeasurements(
             return 0;
         }
         AggregatedGroupStats.Backlog wanted = seen.wanted();
-        // Detect an old message that keeps failing while newer ones are consumed. The sign is a lag far below the
-        // number of messages that have arrived since the oldest unread one.
+        // Detect an old message that keeps failing while newer ones are consumed. Estimate how many messages have
+        // arrived since the oldest unread one. If the lag is less than half of that, consumers have passed it.
         boolean isPassed = !seen.failing().isEmpty() && wanted.lag() < wanted.seconds() * arriving.getAsDouble() / 2;
         if (isPassed || (wanted.lag() > 0 && taking.getAsDouble() == 0)) {
             return 1;

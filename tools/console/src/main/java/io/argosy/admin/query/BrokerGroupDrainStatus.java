@@ -95,8 +95,8 @@ public record BrokerGroupDrainStatus(
             about.setKind(Left.Kind.UNREAD).setCount(topic.getMessages());
             for (String reader : readers.getOrDefault(topic.getName(), Set.of())) {
                 if (topic.getMessages() > 0 && !topic.getReadersList().contains(reader)) {
-                    // This consumer group reads the topic in another broker group, so it needs these messages too. List
-                    // them as unread by it, instead of as read by nobody.
+                    // This consumer group reads the topic in another broker group, so it also needs the messages in the
+                    // draining one. Report them as its unread messages, not as messages that nobody reads.
                     items.remove(about.clearGroup().build());
                     items.add(about.setGroup(reader).build());
                 }
@@ -148,8 +148,8 @@ public record BrokerGroupDrainStatus(
     }
 
     /**
-     * Describes the data that would be lost by removing the broker group although it does not block the removal:
-     * consumed messages and restorable topics. Returns empty if there is none.
+     * Describes the data that removing the broker group would destroy: messages that were already consumed, and deleted
+     * topics that could still be restored. Such data does not block the removal. Returns empty if there is none.
      */
     public Optional<String> loss() {
         List<String> lost = new ArrayList<>();

@@ -104,9 +104,9 @@ public record CountDeadLetters(String group)
             return new DeadLetterCounts(
                     group(topic), where.name(), all, Optional.of(all), Optional.of(RepeatedFailures.NONE));
         }
-        // An internal consumer group tracks redrives, so its lag is the number of messages not yet redriven. Cap it at
-        // the total, because the dead-letter topic may have grown since it was counted. If that topic was re-created,
-        // nothing in it has been redriven.
+        // Redrives are tracked as the offsets of an internal consumer group, so its lag is the number of messages not
+        // yet redriven. The lag is read later than the total, so cap it at the total. If the dead-letter topic was
+        // re-created, nothing in it has been redriven.
         Optional<Long> waiting = redriven.get()
                 .figures()
                 .map(back -> back.getTopicsList().contains(topic.name()) ? Math.min(all, back.getLag()) : all);

@@ -126,8 +126,8 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
                     new Origin(cause.topic, letter.messageId()),
                     new CauseCount(cause, failure, 1, letter.storedAt(), letter.storedAt()));
             if (before != null && !letter.properties().containsKey(DeadLetterProperties.REDRIVES)) {
-                // Two dead letters with the same ID normally count once, because the second results from a redrive.
-                // This one does not, so the message was really sent or consumed twice. Count both.
+                // A second dead letter with the same ID usually comes from a redrive, and then the message counts once.
+                // This one was not redriven, so the message was really sent or consumed twice. Count both.
                 counted.accept(before);
             }
             return true;

@@ -91,8 +91,8 @@ public record DeletedResource(DeletedInfo info, Group where) {
     }
 
     /**
-     * Returns this deletion together with the deletions that the same command made in other broker groups. They share
-     * no ID, so they are matched by time: two deletions match if each is the other's nearest.
+     * Returns this deletion, together with those that the same delete command made in other broker groups. Deletions
+     * share no ID, so they are matched by time. Two deletions match if each is the closest in time to the other.
      *
      * @param all all deletions with this name
      */

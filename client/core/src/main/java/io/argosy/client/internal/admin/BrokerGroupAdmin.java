@@ -118,8 +118,8 @@ public interface BrokerGroupAdmin {
 
     /** Returns the named consumer group with its statistics, such as its lag, or empty if the group does not exist. */
     default Optional<ListedGroup> group(String name) {
-        // The list RPC returns the names after a given string. Pass a string that sorts just before this name, so that
-        // the wanted group is the first result.
+        // The list RPC returns the consumer group names after a given string. Pass a string that sorts just before this
+        // name, so that the wanted consumer group is the first result.
         String before = name.substring(0, name.length() - 1) + (char) (name.charAt(name.length() - 1) - 1) + '\uffff';
         var request =
                 ListGroupsRequest.newBuilder().setAfter(before).setLimit(1).setFigures(true);

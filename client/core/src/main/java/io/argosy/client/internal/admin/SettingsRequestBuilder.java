@@ -12,18 +12,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Builds the request for each broker group when the settings of a topic or consumer group are changed in several broker
- * groups. Broker groups copy settings from each other, and the newest timestamp wins, so all requests carry the same
- * timestamp. If a broker group has missed earlier changes, its request includes those too. Otherwise its outdated
- * values would get the new timestamp and spread to the others.
+ * Builds the requests that change the settings of a topic or consumer group, one request for each broker group.
+ *
+ * <p>Broker groups copy settings from each other, and the copy with the newest timestamp wins. All requests of one
+ * change therefore carry the same timestamp. A broker group may have missed earlier changes, so its request includes
+ * those too. Otherwise its outdated values would get the new timestamp and spread to the others.
  */
 public final class SettingsRequestBuilder {
 
     private SettingsRequestBuilder() {}
 
     /**
-     * Given one topic's description from each broker group that hosts it, returns the description with the newest
-     * settings, which all those groups will adopt. The collection must not be empty.
+     * Returns the description of a topic that has the newest settings, which all broker groups will eventually adopt.
+     *
+     * @param places the topic's description from each broker group that hosts it; must not be empty
      */
     public static TopicInfo among(Collection<TopicInfo> places) {
         return Collections.max(places, Comparator.comparingLong(TopicInfo::getChangedMillis));

@@ -23,9 +23,11 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
             "must be hosted on one broker group, because clients cannot keep the order across several";
 
     /**
-     * Returns whether this topic change may be made while a broker group is down, leaving that group to copy it later.
-     * Changes of the queue count or topic type may not: the reachable groups could permanently get too many queues, or
-     * a FIFO topic could end up spanning several groups.
+     * Returns whether this topic change may be made while a broker group is down. That broker group then copies the
+     * change when it returns.
+     *
+     * <p>Changes of the queue count or the topic type need all broker groups. Without them, the reachable ones could
+     * permanently get too many queues, or a FIFO topic could end up in several broker groups.
      */
     public static boolean isCopied(AlterTopicRequest change) {
         return change.getQueueCount() == 0 && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED;

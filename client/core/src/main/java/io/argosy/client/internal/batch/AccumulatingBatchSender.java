@@ -58,14 +58,14 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private static final int SHARED_BYTES_MAX = 64 << 10;
 
     /**
-     * The average batch size up to which a request that combines several batches may exceed its normal size limit,
-     * {@link #SHARED_BYTES_MAX}.
+     * A request that combines several batches is normally limited to {@link #SHARED_BYTES_MAX}. It may be larger if its
+     * batches are, on average, at most this size.
      */
     private static final int SMALL_BATCH_BYTES = 8 << 10;
 
     /**
-     * The size limit of a produce request that combines many small batches. Eight such requests add up to the
-     * producer's default limit on bytes in flight.
+     * The size limit of a produce request that combines many small batches. It is one eighth of the producer's default
+     * limit on bytes in flight, because eight requests may be in flight by default.
      */
     private static final int SMALL_BATCHES_BYTES_MAX = 512 << 10;
 
@@ -242,9 +242,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     /**
-     * Returns whether a message of this size may be added to the batch. Besides the size limits, a batch is closed to
-     * new messages once it has waited a tenth of the delivery timeout. Messages share their batch's deadline, so later
-     * ones would otherwise lose much of their timeout.
+     * Returns whether a message of this size may be added to the batch. The batch must be within its size limits, and
+     * must not have waited longer than a tenth of the delivery timeout. All messages of a batch share its deadline, so
+     * a message that joined an old batch would lose much of its timeout.
      */
     private boolean accepts(SendBatch open, int messageBytes) {
         // Use the timestamp of the last periodic expiry check as the current time, because reading the clock costs as
@@ -448,8 +448,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
                     reroute(request, batch, failure);
                     return;
                 }
-                // If the batch was given up because its broker group is down, requeue it for another group. If no other
-                // group is available now, retry in the original group, which may have recovered.
+                // If this batch was abandoned because its broker group is down, requeue it for another broker group. If
+                // none is available now, retry in the original broker group, which may have recovered.
                 if (!batch.stranded
                         || !requeue(
                                 request,
@@ -505,15 +505,14 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     /**
-     * Chooses a new queue for a rejected batch after the topic's route was refreshed, and returns that queue's list of
-     * unsent batches. If the batch was addressed to a specific queue, the unsent batches behind it move to the new
-     * queue too, in order.
+     * Chooses a new queue for a rejected batch, after the topic's route was refreshed. Returns the new queue's list of
+     * unsent batches. If the application chose the batch's queue, the unsent batches behind it move along, so that they
+     * stay in order.
      */
     private Optional<QueueSendBacklog> followRoute(SendBatch batch) {
         QueueSendBacklog from = batch.backlog;
-        // Batches of delayed or transactional messages need version 2 of the batch format. Keep such a batch where it
-        // is until the new broker group is known to support that version, which the client learns shortly after it
-        // learns the route.
+        // Batches of delayed or transactional messages need version 2 of the batch format. The client learns whether a
+        // broker group supports it only shortly after it learns the route. Until then, do not move the batch.
         Optional<QueueSendBacklog> target = from.topic
                 .afterRefresh(batch)
                 .map(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()) ? to : from);

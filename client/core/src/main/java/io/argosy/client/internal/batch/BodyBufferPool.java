@@ -11,8 +11,8 @@ final class BodyBufferPool {
     private static final int FRESH_BYTES = 4 << 10;
 
     /**
-     * The maximum pool size up to which small arrays, those that still have their initial size, are accepted back. The
-     * limit is high because, with many queues, one response frees hundreds of such arrays.
+     * The pool accepts a small array, meaning one that never grew beyond its initial size, while it holds fewer arrays
+     * than this. The limit is high because, with many queues, one response frees hundreds of small arrays.
      */
     private static final int SMALL_KEPT_MAX = 2048;
 

@@ -29,9 +29,9 @@ final class QueueSendBacklog extends SendLane<SendBatch> {
     long assigned;
 
     /**
-     * Where this queue's batches should go after a route change has replaced the queue, for example because the topic
-     * moved to another broker group. It refers to the new queue at the same index in the route, and is set only if the
-     * number of queues is unchanged.
+     * The queue that has replaced this one after a route change, for example because the topic moved to another broker
+     * group. It is the queue at the same index in the new route. Empty unless the old and new routes have the same
+     * number of queues.
      */
     Optional<Successor> successor = Optional.empty();
 

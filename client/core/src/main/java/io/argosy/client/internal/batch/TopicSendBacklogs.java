@@ -137,8 +137,8 @@ public final class TopicSendBacklogs {
     }
 
     /**
-     * Chooses a queue to fail over to if the given queue's broker group is down. Returns empty if that group is up, or
-     * if no other group is reachable.
+     * Chooses a queue to fail over to if the given queue's broker group is down. Returns empty if that broker group is
+     * up, or if no other broker group is reachable.
      */
     Optional<QueueSendBacklog> failoverTarget(QueueSendBacklog backlog) {
         if (writable.isEmpty() || !isDown.test(backlog.queue.group())) {
@@ -159,9 +159,9 @@ public final class TopicSendBacklogs {
     }
 
     /**
-     * Chooses the queue in which to retry a rejected batch, after the topic's route was refreshed. A batch addressed to
-     * a specific queue that is gone goes to the queue that now has the same index in the route. Returns empty if a
-     * later batch was already sent to that new queue, because the retry would break the message order.
+     * Chooses the queue in which to retry a rejected batch, after the topic's route was refreshed. If the batch's queue
+     * is gone, its replacement is the queue at the same index in the new route. Returns empty if a later batch was
+     * already sent to that replacement, because the retry would then be out of order.
      */
     Optional<QueueSendBacklog> afterRefresh(SendBatch batch) {
         if (writable.contains(batch.backlog)) {
@@ -201,9 +201,9 @@ public final class TopicSendBacklogs {
     }
 
     /**
-     * Chooses the queue for a message that may go to any queue, and keeps that choice until the queue's batch is full
-     * or sent. Prefers an idle queue with the fewest messages assigned so far, and otherwise the queue with the fewest
-     * unsent batches. Skips broker groups that are down.
+     * Chooses the queue for a message that may go to any queue. The choice stays the same until that queue's batch is
+     * full or sent. Among idle queues, picks the one that has been given the fewest messages. If none is idle, picks
+     * the one with the fewest unsent batches. Skips broker groups that are down.
      */
     QueueSendBacklog next() {
         if (sticky != null && (groups.size() == 1 || !isDown.test(sticky.queue.group()))) {

@@ -26,10 +26,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Sends ordered messages as batches, one batch per queue. The cluster deduplicates by the latest sequence number of
- * each producer ID and queue, so only one batch per producer ID and queue may be in flight. A topic has several
- * parallel send pipelines ({@link OrderedLane}) that may write to the same queue. Each pipeline index therefore has its
- * own instance of this class, with its own producer ID. Thread-safe.
+ * Sends ordered messages as batches, one batch per queue. Thread-safe.
+ *
+ * <p>To deduplicate retries, the cluster remembers only the latest sequence number of each producer ID and queue. One
+ * producer ID may therefore have only one batch per queue in flight. A topic has several parallel send pipelines
+ * ({@link OrderedLane}), which may write to the same queue. Pipelines with different numbers thus use different
+ * instances of this class, each with its own producer ID.
  */
 final class OrderedBatchSender implements AutoCloseable {
 
@@ -144,9 +146,11 @@ final class OrderedBatchSender implements AutoCloseable {
     }
 
     /**
-     * Returns whether the failure proves that the batch was never stored. Normally an earlier attempt with an unknown
-     * outcome rules out such proof. The error ILLEGAL_MESSAGE_GROUP is an exception: the broker checks for duplicates
-     * first, so it would have recognized an already stored batch instead of returning that error.
+     * Returns whether the failure proves that the batch was never stored. A rejection normally proves that only if no
+     * earlier attempt had an unknown outcome.
+     *
+     * <p>The error ILLEGAL_MESSAGE_GROUP always proves it. The broker checks for duplicates before it validates message
+     * groups, so a batch that it had already stored would not get this error.
      */
     private static boolean isNeverStored(CallFailure failure) {
         return failure.isRejection()

@@ -18,8 +18,9 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     long waitingBytes;
 
     /**
-     * The number of queues over which the broker hashes message groups, as reported in its last response. The client
-     * needs this number to build per-queue batches, so while it is 0, messages are sent individually.
+     * The number of queues among which the broker distributes message groups (ordering keys), from its last response.
+     * The client needs it to work out each message's queue and so to build batches. While it is 0, meaning unknown,
+     * messages are sent individually.
      */
     int groupQueues;
 

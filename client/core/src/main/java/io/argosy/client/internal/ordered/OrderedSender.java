@@ -71,8 +71,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private static final int COUNT_MAX = 4096;
 
     /**
-     * How often a paused send pipeline checks whether it may resume after a route change. It pauses to preserve order,
-     * until older messages for a broker group that has left the route have finished.
+     * The interval at which a paused send pipeline checks whether it may resume. A pipeline pauses after the topic has
+     * moved to another broker group. To preserve order, it waits until the older messages sent to the previous broker
+     * group have finished.
      */
     private static final long FORMER_LANE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -223,14 +224,14 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         private Optional<QueueRef> failover = Optional.empty();
 
         /**
-         * Selects the format of this request. If 0, the messages are sent individually. Otherwise they are sent in
-         * per-queue batches, and this is the number of queues over which message groups are hashed.
+         * The number of queues among which the broker distributes message groups (ordering keys), which is needed to
+         * build one batch per queue. If 0, this request sends its messages individually instead.
          */
         private final int groupQueues;
 
         /**
-         * The {@code groupQueues} value for the next request of the same send pipeline: the number of queues over which
-         * message groups are hashed, or 0 to send the messages individually.
+         * The value of {@code groupQueues} for the next request of the same send pipeline. A value of 0 makes that
+         * request send its messages individually instead of in batches.
          */
         private int groupQueuesAfter;
 
@@ -339,8 +340,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     /**
-     * Returns the time until which a message may be retried. This is its delivery deadline or, if earlier, the end of
-     * the period after its first attempt in which brokers still detect duplicates.
+     * Returns the time until which a message may be retried, which is normally its delivery deadline. Brokers detect a
+     * duplicate only for a limited time after the first attempt, so retries stop earlier if that time ends first.
      */
     private static long endNanos(OrderedMessage send, long now) {
         long repeatable = (send.sent ? send.firstSentNanos : now) + RETRY_WINDOW_NANOS;

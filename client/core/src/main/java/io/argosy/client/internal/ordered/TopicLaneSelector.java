@@ -109,8 +109,8 @@ final class TopicLaneSelector {
     }
 
     /**
-     * Chooses a queue in another broker group to fail over to, if the given broker group is down. Returns empty if that
-     * group is up or no other group is reachable. Called without the sender's lock.
+     * Chooses a queue to fail over to if the given broker group is down. Returns empty if it is up, or if no other
+     * broker group is reachable. Called without the sender's lock.
      */
     Optional<QueueRef> failoverTarget(String brokerGroup) {
         WritableQueues now = places;
@@ -133,9 +133,9 @@ final class TopicLaneSelector {
     }
 
     /**
-     * Chooses the broker group (Raft group) that stores the messages of a message group (ordering key), by rendezvous
-     * hashing. All producers therefore make the same choice. Adding or removing a broker group moves only the keys that
-     * map to that group.
+     * Chooses the broker group (Raft group) that stores the messages with the given ordering key
+     * ({@code messageGroup}). It uses rendezvous hashing, so all producers make the same choice. Adding or removing a
+     * broker group moves only the keys of that broker group.
      */
     static String brokerGroupOf(String messageGroup, List<String> brokerGroups) {
         String best = brokerGroups.get(0);
@@ -156,9 +156,11 @@ final class TopicLaneSelector {
     }
 
     /**
-     * Chooses the send pipeline (lane) for a message. Called with the lock held. A message group always uses the same
-     * lane; other messages use the least loaded one. Message groups map to lanes by the same hash as to queues, so a
-     * queue's messages mostly share one lane and form large batches.
+     * Chooses the send pipeline (lane) for a message. Called with the lock held. All messages of a message group
+     * (ordering key) use the same lane, and other messages use the least loaded lane.
+     *
+     * <p>The same hash selects a key's lane and its queue. The messages for one queue therefore mostly share a lane,
+     * and form large batches.
      *
      * @param groupHash the hash of the message group, or 0 if there is none
      */
@@ -183,10 +185,11 @@ final class TopicLaneSelector {
     }
 
     /**
-     * Returns whether the given send pipeline (lane) must pause to preserve message order after a route change. It must
-     * while older messages are still unfinished in the corresponding lane of a broker group that is up but has left the
-     * route. If that group rejects the older messages, they move to the given lane and must be sent first. Called with
-     * the lock held.
+     * Returns whether the given send pipeline (lane) must pause to preserve message order. Called with the lock held.
+     *
+     * <p>After a topic has moved, older messages may still be unfinished in the matching lane of its previous broker
+     * group. If that broker group rejects them, they move to the given lane and must be sent first. The lane therefore
+     * waits for them, unless the previous broker group is down.
      */
     boolean awaitsFormerLane(OrderedLane lane) {
         List<String> current = places.route.groups();

@@ -66,7 +66,8 @@ public final class AssignedTopicRouteWatcher {
 
     /**
      * Returns the offset at which to start reading a queue that has appeared in the route. A queue that was read before
-     * resumes at its saved position, unless its broker group has since been replaced by a new group of the same name.
+     * resumes at its saved position. That position is discarded if the queue's broker group has since been recreated
+     * under the same name.
      */
     private CompletableFuture<Long> start(QueueRef queue) {
         SavedPosition before = stopped.get(queue);

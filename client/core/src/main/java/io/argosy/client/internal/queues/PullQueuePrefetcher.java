@@ -10,8 +10,9 @@ public interface PullQueuePrefetcher {
     void begin(QueueRef queue, long offset);
 
     /**
-     * Stops reading the queue. Returns the offset after the last polled message; empty if the queue was not being read,
-     * or if that offset refers to a broker group that has been replaced.
+     * Stops reading the queue, and returns the offset after the last polled message. Returns empty if the queue was not
+     * being read. Also returns empty if the offset is no longer valid, because the broker group was recreated or
+     * restored from a backup.
      */
     OptionalLong end(QueueRef queue);
 

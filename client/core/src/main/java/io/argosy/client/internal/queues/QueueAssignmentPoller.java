@@ -46,8 +46,9 @@ public final class QueueAssignmentPoller {
     static final Duration WAIT = Duration.ofSeconds(2);
 
     /**
-     * How long the consumer may keep its assigned queues without a response from the broker group's leader. The period
-     * starts when the last answered request was sent. The leader reassigns the queues 2 s after the period ends.
+     * How long the consumer may keep its assigned queues without hearing from the leader. This lease is counted from
+     * the time at which the consumer sent its last answered request. The leader waits 2 s longer before it gives the
+     * queues to another consumer.
      */
     static final Duration LEASE = Duration.ofSeconds(8);
 

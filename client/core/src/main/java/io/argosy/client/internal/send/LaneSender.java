@@ -25,8 +25,8 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         implements InFlightLimiter.RequestSource {
 
     /**
-     * How long a message is retried against an unavailable broker group before it is sent to another group. Waiting
-     * avoids duplicates, because only the original group can deduplicate the retry.
+     * How long a message is retried against an unavailable broker group before it is sent to another broker group.
+     * Waiting avoids duplicates, because only the original broker group can recognize a retry.
      */
     protected static final long FAILOVER_NANOS = Duration.ofSeconds(2).toNanos();
 
