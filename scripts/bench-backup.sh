@@ -10,15 +10,16 @@ Usage: scripts/bench-backup.sh [--parts PART,...] [--rate MB] [--rounds N] [--ti
                                [--backup-dir DIR] [--base-port PORT]
 
 Measures an encrypted backup to a directory under a steady load, and prints every round and the medians. Each part takes
-up to four minutes on two cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
+up to four minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
                        latency    p99 of sends with and without the backup, and the recovery point
-                       memory     the leader's memory without the backup, and while the backup grows tenfold
+                       memory     the leader's memory without the backup and while the backup grows tenfold, and the
+                                  recovery point
                        replay     the rate and the memory of three replicas that replay a backup
                        promotion  the take-over by a standby after the primary was killed
   --rate MB          load in MB/s (default 50)
-  --rounds N         rounds per part (default 6 for latency, 3 for replay and promotion; memory has one)
+  --rounds N         rounds per part (default 4 for latency, 2 for replay and promotion; memory has one)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-backup)
   --backup-dir DIR   existing directory below which the backup is written, for example on another disk (default: --dir)

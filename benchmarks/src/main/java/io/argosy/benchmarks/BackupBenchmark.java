@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
@@ -88,6 +89,10 @@ final class BackupBenchmark {
         ToDoubleFunction<LatencyRound> cost = round -> 1000 * round.leaderCores / round.megabytesPerSecond;
         summarize("leader CPU seconds per GB with backup", with, cost);
         summarize("leader CPU seconds per GB without backup", without, cost);
+        printRecoveryPoint(lagMillis);
+    }
+
+    private static void printRecoveryPoint(Histogram lagMillis) {
         print(
                 "recovery point: p99 %.2f s, maximum %.2f s, %d samples",
                 lagMillis.getValueAtPercentile(99) / 1e3, lagMillis.getMaxValue() / 1e3, lagMillis.getTotalCount());
@@ -123,7 +128,7 @@ final class BackupBenchmark {
         return round;
     }
 
-    /** Measures the leader's peak memory without a backup, and then while the backup grows tenfold. */
+    /** Measures the leader's peak memory without a backup, and then while the backup grows tenfold, and the recovery point. */
     void memory() throws Exception {
         try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, MEMORY_LOG_SIZE);
                 BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
@@ -131,11 +136,13 @@ final class BackupBenchmark {
             double without = cluster.leaderPeakMebibytes();
             print("leader's peak memory without backup: %.0f MiB", without);
             cluster.enableBackup();
+            Histogram lagMillis = new Histogram(3);
             for (int tenths = 1; tenths <= 10; tenths++) {
-                double bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * scale * tenths / 10);
+                double bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * scale * tenths / 10, lagMillis);
                 double peak = cluster.leaderPeakMebibytes();
                 print("with %.2f GB in the backup: %.0f MiB (%+.0f MiB)", bytes / 1e9, peak, peak - without);
             }
+            printRecoveryPoint(lagMillis);
         }
     }
 
@@ -146,7 +153,7 @@ final class BackupBenchmark {
             cluster.enableBackup();
             double bytes;
             try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
-                bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * scale);
+                bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * scale, new Histogram(3));
             }
             cluster.killPrimary();
             print("the backup has %.2f GB", bytes / 1e9);
@@ -249,18 +256,21 @@ final class BackupBenchmark {
         return true;
     }
 
-    /** Returns the size of the backup once it has reached the given size. */
-    private static double awaitBackupSize(BackupBenchmarkCluster cluster, BackupBenchmarkLoad load, double bytes)
+    /** Samples the lag until the backup has reached the given size, and returns the actual size. */
+    private static double awaitBackupSize(
+            BackupBenchmarkCluster cluster, BackupBenchmarkLoad load, double bytes, Histogram lagMillis)
             throws Exception {
-        double size = cluster.leaderMetric("argosy_backup_size_bytes");
-        while (size < bytes) {
-            double before = size;
-            await("the backup to grow", () -> cluster.leaderMetric("argosy_backup_size_bytes") > before);
+        // A backup that stops growing gets a gap, which ends this loop with an exception.
+        while (true) {
+            Map<String, Double> metrics = cluster.leaderMetrics();
+            lagMillis.recordValue(Math.round(1000 * Objects.requireNonNull(metrics.get("argosy_backup_lag_seconds"))));
+            double size = Objects.requireNonNull(metrics.get("argosy_backup_size_bytes"));
+            load.requireNoFailure();
+            if (size >= bytes) {
+                return size;
+            }
             DeadlineSleeper.seconds(SAMPLE_SECONDS);
-            size = cluster.leaderMetric("argosy_backup_size_bytes");
         }
-        load.acknowledged();
-        return size;
     }
 
     private static <T> MedianAndRange summarize(String name, List<T> rounds, ToDoubleFunction<T> figure) {

@@ -52,7 +52,7 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
             BackupBenchmark benchmark = new BackupBenchmark(
                     new BackupBenchmarkCluster.Setup(directory, backupDirectory, basePort),
                     megabytesPerSecond,
-                    Objects.requireNonNullElse(rounds, part == Part.LATENCY ? 6 : 3),
+                    Objects.requireNonNullElse(rounds, part == Part.LATENCY ? 4 : 2),
                     timePercent / 100.0);
             switch (part) {
                 case LATENCY -> benchmark.latency();

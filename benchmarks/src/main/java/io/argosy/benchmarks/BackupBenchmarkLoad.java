@@ -32,12 +32,16 @@ final class BackupBenchmarkLoad implements AutoCloseable {
 
     /** Returns the number of acknowledged messages. Fails if a send has failed, because it would have no latency. */
     long acknowledged() throws IOException {
+        requireNoFailure();
+        return statistics.doneCount();
+    }
+
+    void requireNoFailure() throws IOException {
         if (statistics.firstFailure().isPresent()) {
             throw new IOException(
                     statistics.failedCount() + " sends have failed",
                     statistics.firstFailure().get());
         }
-        return statistics.doneCount();
     }
 
     /** Returns the latencies since the last call, in nanoseconds. */
