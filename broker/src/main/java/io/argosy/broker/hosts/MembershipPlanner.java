@@ -161,7 +161,8 @@ record MembershipPlanner(
         }
         return new Wait("the data directory is empty, and the broker group has no leader that could add this replica"
                 + (failures.isEmpty() ? "" : "; waiting for " + missingHosts())
-                + ". If the disks of a majority are lost, run 'argosy raft recover'");
+                + ". To restore a backup, the data directories of all hosts must be empty."
+                + " If the disks of a majority are lost, run 'argosy raft recover'");
     }
 
     private MembershipStep withLeader(int leaderSlot, GroupView leader) {

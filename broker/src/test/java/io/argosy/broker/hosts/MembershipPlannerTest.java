@@ -106,7 +106,8 @@ final class MembershipPlannerTest {
     void twoLostDisksWaitForTheOperator() {
         Optional<ReplicaReport> survivor = report(1, store(1), view(false, 50, FOUNDERS));
 
-        assertThat(plan(2, List.of(survivor, wiped(2), empty(3))).toString()).contains("Wait", "argosy raft recover");
+        assertThat(plan(2, List.of(survivor, wiped(2), empty(3))).toString())
+                .contains("Wait", "To restore a backup", "argosy raft recover");
     }
 
     @Test
