@@ -17,12 +17,16 @@ import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 
 /**
- * Measures the cost of the continuous backup, the replay and the promotion of a standby. Each part starts its own
- * cluster, and prints every round and a summary. docs/reference/benchmarks.md describes the method.
+ * Measures the cost of the continuous backup, the speed of replaying a backup, and the time to promote a standby
+ * cluster to primary. Each of these benchmarks starts its own cluster, and prints the result of every round and a
+ * summary. docs/reference/benchmarks.md describes the method.
  */
 final class BackupBenchmark {
 
-    /** A small log, so that the replicas' data fits on one disk and retention runs during every round. */
+    /**
+     * The maximum size of each replica's log. It is small, so that the data of all replicas fits on one disk, and so
+     * that retention runs during every measurement round.
+     */
     private static final String LOG_SIZE = "1GiB";
 
     private static final double WARM_UP_SECONDS = 75;
@@ -30,16 +34,22 @@ final class BackupBenchmark {
     private static final double ROUND_SECONDS = 6;
     private static final double SAMPLE_SECONDS = 0.2;
 
-    /** The size of the larger backup in the parts that compare memory; the smaller backup is a tenth of it. */
+    /**
+     * The memory benchmarks compare a large backup with one that is a tenth of its size. This is the size of the large
+     * backup.
+     */
     private static final double BACKUP_BYTES = 5e9;
 
-    /** A log that fills the smaller backup, because enabling the backup uploads the whole log. */
+    /**
+     * The maximum log size in the memory benchmark. Enabling the backup uploads the whole log, so this is also about
+     * the initial size of the backup.
+     */
     private static final String MEMORY_LOG_SIZE = "512MiB";
 
     private static final double MEMORY_BASELINE_SECONDS = 45;
     private static final double STANDBY_FOLLOW_SECONDS = 15;
 
-    /** The highest lag at which a standby counts as current. */
+    /** The maximum lag at which a standby cluster counts as caught up with the backup that it replays. */
     private static final int STANDBY_LAG_SECONDS_MAX = 5;
 
     private final BackupBenchmarkCluster.Setup setup;
@@ -57,7 +67,10 @@ final class BackupBenchmark {
 
     private record LatencyRound(double p99Millis, double leaderCores, double megabytesPerSecond) {}
 
-    /** Measures send latency with and without the backup in alternating rounds, and the recovery point. */
+    /**
+     * Measures send latency with and without the backup, in alternating rounds. Also measures the recovery point, which
+     * is how far the backup lags behind the log.
+     */
     void latency() throws Exception {
         List<LatencyRound> with = new ArrayList<>();
         List<LatencyRound> without = new ArrayList<>();
@@ -67,7 +80,8 @@ final class BackupBenchmark {
             try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
                 DeadlineSleeper.seconds(WARM_UP_SECONDS * scale);
                 for (int round = 1; round <= rounds; round++) {
-                    // The order alternates, so that a trend, such as the JVM's warm-up, favors neither side.
+                    // Alternate whether the run with backup or the run without backup comes first. A trend, such as the
+                    // JVM's warm-up, then favors neither.
                     if (round % 2 == 1) {
                         with.add(latencyRound("round " + round + " with backup", cluster, load, lagMillis));
                         cluster.disableBackup();
@@ -98,7 +112,10 @@ final class BackupBenchmark {
                 lagMillis.getValueAtPercentile(99) / 1e3, lagMillis.getMaxValue() / 1e3, lagMillis.getTotalCount());
     }
 
-    /** The lag is sampled without a backup too, so that both kinds of rounds pay for the metrics requests. */
+    /**
+     * Measures send latency for one round. Polls the backup lag metric even if the backup is disabled, so that the
+     * polling slows down all rounds equally.
+     */
     private LatencyRound latencyRound(
             String name, BackupBenchmarkCluster cluster, BackupBenchmarkLoad load, Histogram lagMillis)
             throws Exception {
@@ -199,7 +216,9 @@ final class BackupBenchmark {
 
     private record Failover(double lostSeconds, double commandSeconds, double firstSendSeconds) {}
 
-    /** Kills a loaded primary, and measures the promotion of the standby that followed it. */
+    /**
+     * Kills the primary cluster while it is under load, and measures how long it takes to promote its standby cluster.
+     */
     void promotion() throws Exception {
         List<Failover> failovers = new ArrayList<>();
         for (int round = 1; round <= rounds; round++) {

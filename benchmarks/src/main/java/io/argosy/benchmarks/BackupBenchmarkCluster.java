@@ -26,7 +26,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     private static final Duration WAIT_MAX = Duration.ofMinutes(2);
     private static final double POLL_SECONDS = 0.2;
 
-    /** The value of {@code argosy_backup_state} while the newest entries are restorable. */
+    /** The value of the metric {@code argosy_backup_state} while the backup is running normally. */
     private static final double ARCHIVING = 2;
 
     /**
@@ -98,7 +98,10 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         return "broker-" + leader;
     }
 
-    /** Returns the leader's metrics. Fails after an election or a gap, which would distort the results. */
+    /**
+     * Returns the leader's metrics. Fails if the leader has changed, or if the backup has missed some log entries.
+     * Either event would distort the benchmark results.
+     */
     Map<String, Double> leaderMetrics() throws IOException, InterruptedException {
         Map<String, Double> metrics = scrapeLeader();
         if (metrics.getOrDefault("argosy_raft_leader", 0.0) != 1) {
@@ -130,7 +133,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         await("the first checkpoint of the backup", () -> leaderMetric("argosy_backup_state") == ARCHIVING);
     }
 
-    /** Disables the backup, and leaves its objects in the directory. */
+    /** Disables the backup, without deleting the files in the backup directory. */
     void disableBackup() throws IOException, InterruptedException {
         argosy("backup", "disable", "--yes");
     }
@@ -139,12 +142,15 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         delete(setup.backup);
     }
 
-    /** Kills all replicas of the primary at once. Its name server keeps running. */
+    /** Kills all replicas of the primary cluster at once. The cluster's name server keeps running. */
     void killPrimary() throws IOException, InterruptedException {
         execute(clusterScript("kill", "all"));
     }
 
-    /** Starts three empty replicas that replay the backup, and then follow it. */
+    /**
+     * Starts a standby cluster of three empty replicas. They replay the existing backup, and then keep replaying
+     * whatever is added to it.
+     */
     void startStandby(String logSize) throws IOException {
         Files.createDirectories(standby);
         for (int replica = 1; replica <= REPLICAS; replica++) {
@@ -171,7 +177,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         }
     }
 
-    /** Returns the progress of a standby replica, or empty if its replay has not begun. */
+    /** Returns how far a standby replica has replayed the backup, or empty if the replay has not begun. */
     Optional<ReplayProgress> standbyProgress(int replica) throws IOException, InterruptedException {
         if (!standbys.get(replica - 1).isAlive()) {
             throw new IOException("standby replica " + replica + " has exited; see its log in " + setup.work);
@@ -184,7 +190,10 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         return peakMebibytes(standbys.get(replica - 1).pid());
     }
 
-    /** Promotes the standby with a take-over, and returns the command's JSON output. */
+    /**
+     * Promotes the standby cluster to primary with {@code argosy backup promote --take-over}, and returns that
+     * command's JSON output.
+     */
     String promoteStandby() throws IOException, InterruptedException {
         return argosy("backup", "promote", "--admin", standbyAddress(1, 2), "--take-over", "--yes", "-o", "json");
     }

@@ -30,7 +30,10 @@ final class BackupBenchmarkLoad implements AutoCloseable {
                 statistics);
     }
 
-    /** Returns the number of acknowledged messages. Fails if a send has failed, because it would have no latency. */
+    /**
+     * Returns the number of acknowledged messages. Throws if any send has failed, because failed sends would be missing
+     * from the latency results.
+     */
     long acknowledged() throws IOException {
         requireNoFailure();
         return statistics.doneCount();
@@ -49,7 +52,7 @@ final class BackupBenchmarkLoad implements AutoCloseable {
         return statistics.takeLatencies().copy();
     }
 
-    /** Stops sending, and leaves the messages in flight to the producer. */
+    /** Stops sending new messages, without waiting for those that are in flight. */
     void stop() {
         generator.stop();
     }

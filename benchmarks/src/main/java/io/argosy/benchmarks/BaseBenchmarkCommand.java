@@ -11,7 +11,7 @@ abstract class BaseBenchmarkCommand implements Callable<Integer> {
     @Mixin
     final BenchmarkOptions bed = new BenchmarkOptions();
 
-    /** The base class of the commands that send messages to topics that they create. */
+    /** The base class of the benchmark commands that create topics and send messages to them. */
     abstract static class WithTarget extends BaseBenchmarkCommand {
 
         @Mixin

@@ -43,7 +43,7 @@ final class BenchmarkOptions {
             names = "--profile",
             paramLabel = "NAME",
             description = "Profile to read connection options from; see 'argosy profile'")
-    @SuppressWarnings("UnusedVariable") // OptionDefaults reads this option through picocli.
+    @SuppressWarnings("UnusedVariable") // OptionDefaults reads this option from picocli, not from this field.
     private @Nullable String profile;
 
     private @Nullable ConnectionOptionDefaults defaults;

@@ -19,7 +19,7 @@ final class BenchmarkResult {
         return this;
     }
 
-    /** Adds the throughput, CPU use and failures of the measurement intervals. */
+    /** Adds the throughput, CPU use and failure count of the given measurements to this result. */
     BenchmarkResult with(MeasurementSeries measured, int bodyBytes) {
         slices = Optional.of(measured);
         IntervalMeasurements total = measured.total();

@@ -107,8 +107,8 @@ record BenchmarkScenario(
                 List.of("messagesPerSecond", "megabytesPerSecond", "firstMessageMillis"),
                 180,
                 contestant -> {
-                    // Two configurations get a smaller backlog. The RocketMQ server does not free disk space, and
-                    // RocketMQ's gRPC client ("official") is slow at writing the backlog.
+                    // Use a smaller backlog in two cases: with the RocketMQ server, which does not free disk space, and
+                    // with RocketMQ's gRPC client (named "official" here), which writes the backlog slowly.
                     String messages = contestant.system().equals("rocketmq")
                             ? "1000000"
                             : contestant.name().equals("argosy-official") ? "500000" : "2000000";

@@ -146,8 +146,8 @@ final class BrokerComparisonRunner {
 
     private void latency() throws IOException, InterruptedException {
         List<Candidate> candidates = new ArrayList<>();
-        // Kafka runs first, so that the large topic from its throughput test is deleted before the baseline (a second
-        // Argosy checkout) needs disk space.
+        // Kafka runs first, so that the large topic from its throughput test is deleted early. That frees disk space
+        // for BASELINE, the second Argosy version that this one is compared with.
         for (String name : List.of(KAFKA, ARGOSY, BASELINE)) {
             if (systems.containsKey(name)) {
                 // Use each client's default linger time. At 2,000 messages per second, Kafka's p99 latency is higher
@@ -273,7 +273,7 @@ final class BrokerComparisonRunner {
     }
 
     /**
-     * Warms up the candidate's system with its workload until the CPU time per message stops falling or a time limit is
+     * Warms up a broker system with a workload, until the CPU time per message stops falling or a time limit is
      * reached. Does nothing if the running processes were already warmed up with that workload.
      */
     private void warmUp(ComparisonWorkload row, Candidate candidate) throws IOException, InterruptedException {

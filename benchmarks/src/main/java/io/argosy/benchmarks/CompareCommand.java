@@ -162,8 +162,8 @@ final class CompareCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns the value of {@code key} in a file under {@code /proc}. Returns the CPU architecture if the key is
-     * missing, as the model name is in {@code /proc/cpuinfo} on ARM.
+     * Returns the value of {@code key} in a file under {@code /proc}, or the CPU architecture if the key is missing. On
+     * ARM, for example, {@code /proc/cpuinfo} has no model name.
      */
     private static String procValue(String file, String key) throws IOException {
         return Files.readAllLines(Path.of("/proc", file)).stream()

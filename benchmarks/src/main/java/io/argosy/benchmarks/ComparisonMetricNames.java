@@ -9,7 +9,10 @@ final class ComparisonMetricNames {
     static final String CPU = "cpuMicrosPerMessage";
     /** CPU time of the client alone per message, which is included in {@link #CPU}. */
     static final String CLIENT_CPU = "clientCpuMicrosPerMessage";
-    /** CPU time that the servers used between the end of a run and the start of the next one, per message. */
+    /**
+     * The CPU time per message that the servers spent on leftover work after a benchmark run had ended, before the next
+     * run started.
+     */
     static final String DEFERRED_CPU = "deferredCpuMicrosPerMessage";
 
     static final String P50 = "p50Millis";

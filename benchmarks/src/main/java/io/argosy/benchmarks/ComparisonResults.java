@@ -43,9 +43,9 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
     }
 
     /**
-     * Returns only the results of the most recently measured commit. The comparison may have been run several times for
-     * that commit. For each workload, this keeps the run that completed the most measurement rounds, or the latest in a
-     * tie. The measured values never influence this choice.
+     * Returns only the results of the most recently measured Git commit. A workload may have been benchmarked several
+     * times for that commit. In that case, the run that completed the most measurement rounds is kept, or the latest
+     * run in a tie. The measured values never influence this choice.
      */
     ComparisonResults latest() {
         List<ComparisonResultLine> ofCommit = lines.stream()

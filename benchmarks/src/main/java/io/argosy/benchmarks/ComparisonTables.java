@@ -252,7 +252,7 @@ final class ComparisonTables {
         return "| " + String.join(" | ", cells) + " |\n";
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // The format depends on the language, so it is not a constant.
+    @SuppressWarnings("AnnotateFormatMethod") // The format string is not constant; it depends on the language.
     private static String format(String format, @Nullable Object... arguments) {
         return String.format(Locale.ROOT, format, arguments);
     }

@@ -18,8 +18,8 @@ final class EndToEndLatencyBenchmark {
     }
 
     /**
-     * Returns the body of the initial message, which is sent only to auto-create a topic. The body starts with a send
-     * timestamp like every other, because a consumer may receive it and compute its latency.
+     * Returns the body of the initial message, which is sent only to auto-create a topic. Like all other bodies, it
+     * starts with a send timestamp, because a consumer may receive this message and compute its latency.
      */
     private static byte[] first(int bodyBytes) {
         return ByteBuffer.allocate(bodyBytes).putLong(System.nanoTime()).array();

@@ -20,9 +20,8 @@ final class LoadGenerator {
     private static final int BODIES = 64;
     private static final Duration END_MAX = Duration.ofSeconds(60);
     /**
-     * The granularity of the send schedule at high rates. If messages are due at shorter intervals than this, the
-     * sending thread sleeps this much longer and then sends all due messages at once. Sleeping before each message
-     * would cost more than sending it.
+     * If messages are due at intervals shorter than this, the sending thread oversleeps by this time and then sends all
+     * due messages at once. Sleeping before each message would cost more than sending the message.
      */
     private static final long TOGETHER_NANOS = 250_000;
 

@@ -5,11 +5,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The progress of a standby replica, as its {@code /readyz} reports it. The CLI reports it too, but starting a JVM for
- * each sample would take CPU from the replay.
+ * How far a standby replica has replayed a backup, according to the replica's {@code /readyz} endpoint. The CLI reports
+ * the same data, but starting its JVM for each sample would slow down the replay.
  *
- * @param percent 100 once the replica follows the end of the backup
- * @param lagSeconds the age of the last replayed entry; 0 below 100 percent
+ * @param percent the replayed share of the backup; 100 once the replica has caught up
+ * @param lagSeconds the age of the last replayed log entry; 0 until the replica has caught up
  */
 record ReplayProgress(int percent, int lagSeconds) {
 
@@ -17,7 +17,8 @@ record ReplayProgress(int percent, int lagSeconds) {
     private static final Pattern FOLLOWING = Pattern.compile("a standby of .*, (\\d+) s behind");
 
     /**
-     * Returns empty if the replay has not begun.
+     * Parses the response of a standby replica's {@code /readyz} endpoint. Returns empty if the replica has not begun
+     * to replay the backup.
      *
      * @throws IllegalStateException if the replay has failed
      */

@@ -109,7 +109,7 @@ record AdvertisedListenerCheck(BrokerConfig config) {
         try {
             return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
         } catch (SocketException e) {
-            return true; // The interfaces cannot be listed, which does not mean that the address is wrong.
+            return true; // The machine's network interfaces cannot be listed, so assume that the address is correct.
         }
     }
 }

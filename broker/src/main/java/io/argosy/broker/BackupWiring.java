@@ -50,8 +50,8 @@ final class BackupWiring implements AutoCloseable {
         this.group = group;
         this.self = self;
         this.backup = backup;
-        // The task queue needs no limit. The running backup session has a fixed number of tasks, and the tasks of an
-        // ended session return at once.
+        // The task queue needs no limit. A running backup submits only a fixed number of tasks at a time, and tasks
+        // that are left over from a stopped backup return at once.
         threads = new ThreadPoolExecutor(
                 BackupEnvironment.IO_THREADS,
                 BackupEnvironment.IO_THREADS,

@@ -37,7 +37,9 @@ final class BrokerDataDirectory {
     final StoreHolder handOver;
     final RocksStateStore state;
     final LogSizeLimit logLimit;
-    /** The restore from a backup that created this directory, if there was one. */
+    /**
+     * Describes the restore that created this data directory from a backup; empty if the directory was not restored.
+     */
     final Optional<RestoreInfo> restored;
 
     /**

@@ -83,8 +83,8 @@ final class BrokerListenerWiring {
     private final LeaderChangeCounter leaderChanges;
     private final ProduceFetchService bulk;
     /**
-     * The admin listener, which is created later in startup. This future and the two below are completed before
-     * the first request arrives.
+     * These three components are created later in startup. Their futures are completed before the first request
+     * arrives.
      */
     private final CompletableFuture<AdminListener> admin = new CompletableFuture<>();
 
@@ -101,10 +101,10 @@ final class BrokerListenerWiring {
         TopicTable topics = state.topics();
         LeadershipTracker leadership = leading.leadership();
         leading.clients().onSimpleConsumer((group, read) -> {
-            // Called when a RocketMQ SimpleConsumer connects. Such a consumer polls the cluster's broker groups one at
-            // a time. Record its start offsets now, or it would miss the messages that arrive here before its first
-            // poll of this broker group. If there is no other broker group, every poll comes here, so this is
-            // unnecessary.
+            // Called when a RocketMQ SimpleConsumer connects. Such a consumer polls the cluster's broker groups (Raft
+            // groups) one at a time, so its first poll may reach this broker group late. Record its start offsets now,
+            // so that it does not miss the messages that arrive until then. This is unnecessary if the cluster has only
+            // one broker group.
             if (!replica.otherGroups.groups().isEmpty()) {
                 leading.consuming().fixStartOffsets(group, read);
             }
@@ -301,7 +301,10 @@ final class BrokerListenerWiring {
         }
     }
 
-    /** Adds the state of registration, clients, peers and the disk to a {@code DescribeReplica} response. */
+    /**
+     * Adds this replica's name server registration, clients, peers and disk status to a {@code DescribeReplica}
+     * response.
+     */
     private void describe(NameServerRegistrar registrar, DescribeReplicaResponse.Builder response) {
         BrokerContext ground = replica.ground;
         registrar

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a broker, and restarts it within this process after the broker has changed its replica ID. The ID changes only
- * when a broker that is configured with {@code hosts} starts with a new data directory (ADR 48).
+ * Runs a broker, and restarts it within this process whenever its replica ID changes. That happens only if the broker
+ * starts with a new data directory, and its configuration lists {@code hosts} instead of fixed replica IDs (ADR 48).
  */
 final class BrokerSupervisor implements AutoCloseable {
 

@@ -37,10 +37,16 @@ import java.util.stream.Stream;
  */
 final class HostKeys {
 
-    /** The placeholder in {@code advertisedClientAddress} that stands for each host's slot. */
+    /**
+     * A placeholder in the setting {@code advertisedClientAddress}. Each host replaces it with its own position in the
+     * configured host list.
+     */
     private static final String SLOT = "{slot}";
 
-    /** An address that may contain {@code {slot}} in its host or its port. */
+    /**
+     * The type of an address setting whose host or port may contain {@code {slot}}, the placeholder for a host's
+     * position in the configured host list.
+     */
     static final ConfigValueType<String> ADDRESS_PATTERN = new ConfigValueType<>(
             "address",
             "host:port",
@@ -81,7 +87,10 @@ final class HostKeys {
         }
     }
 
-    /** Returns an error for each key that is missing or misplaced, given how the replicas are configured. */
+    /**
+     * Returns an error for each configuration key that is missing or not allowed. Which keys are allowed depends on
+     * whether the configuration lists {@code hosts} or explicit replica IDs.
+     */
     static List<String> conflicts(ResolvedConfig config) {
         List<String> conflicts = new ArrayList<>();
         if (!config.get(HOSTS).isEmpty()) {
@@ -159,7 +168,10 @@ final class HostKeys {
         return HostPort.parse(pattern.replace(SLOT, Integer.toString(slot)));
     }
 
-    /** Returns the listen addresses. The port of this process's {@code host:port} entry replaces the default ports. */
+    /**
+     * Returns the addresses on which this broker listens. If its entry in the configured host list has the form
+     * {@code host:port}, the default ports are that port and the next three.
+     */
     static BrokerConfig.Listen listen(ResolvedConfig config, Optional<HostList> hosts) {
         OptionalInt own = hosts.map(
                         list -> config.get(HOSTS).get(list.ownSlot() - 1).clientPort())
@@ -175,7 +187,10 @@ final class HostKeys {
         return ownClientPort.isPresent() && config.isDefault(key) ? ownClientPort.getAsInt() + offset : config.get(key);
     }
 
-    /** Returns a warning for each port that the other hosts need, but that listens only on the default loopback address. */
+    /**
+     * Returns a warning for each port that other brokers must connect to, but that is still bound to the default
+     * loopback address.
+     */
     static List<String> warnings(ResolvedConfig config) {
         boolean remote = config.get(HOSTS).stream()
                 .anyMatch(entry -> !AdvertisedListenerCheck.isLoopback(new HostPort(entry.host(), 0)));

@@ -41,8 +41,8 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     private static final int THREADS = 2;
 
     /**
-     * Stands in for the caller when the broker searches on its own behalf. Each caller has a task queue named after it,
-     * and this name cannot collide with a real user or host.
+     * The pseudo-caller for message searches that the broker makes on its own behalf. Searches are queued by caller
+     * name, so this name is chosen not to match any real user or host.
      */
     private static final Searcher BROKER = new Searcher("", "this broker");
 

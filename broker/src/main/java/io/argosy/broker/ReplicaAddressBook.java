@@ -55,8 +55,8 @@ final class ReplicaAddressBook {
     }
 
     /**
-     * Returns the configured addresses of a Raft member. Returns empty if the member is a replacement that runs on
-     * another machine than the configuration says, because the configuration is then outdated.
+     * Returns the configured addresses of a Raft member. Returns empty if the configuration is outdated, because the
+     * member has replaced an earlier replica and runs on a different machine.
      */
     private Optional<ReplicaAddresses> configured(RaftMember member) {
         int id = member.id().value();

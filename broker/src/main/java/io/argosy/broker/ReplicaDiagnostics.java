@@ -45,8 +45,8 @@ import org.slf4j.LoggerFactory;
 record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settings) {
 
     /**
-     * The size limits of one file and of all files, in characters. Even at three bytes per character, the response
-     * stays below the 16 MiB that another replica accepts.
+     * The size limits, in characters, for one diagnostic file and for all files together. Even at three bytes per
+     * character, the files fit in the 16 MiB response that one replica accepts from another.
      */
     static final int FILE_CHARS_MAX = 1 << 20;
 
@@ -57,7 +57,10 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
     private static final int EVIDENCE_DIRECTORIES_MAX = 16;
     private static final int KEY_FILE_BYTES_MAX = 64 << 10;
 
-    /** The directories and files that a replica writes after a fatal error. Others, such as heap dumps, are not read. */
+    /**
+     * After a fatal error, a replica dumps its state into a directory whose name matches this pattern. Only the files
+     * listed below are collected from that directory, and not heap dumps, for example.
+     */
     private static final Pattern EVIDENCE_DIRECTORY = Pattern.compile("\\d{8}-\\d{6}-\\d{3}");
 
     private static final List<String> EVIDENCE_FILES = List.of("what.txt", "state.txt", "config.txt", "inputs.txt");
@@ -149,7 +152,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
         return text.toString();
     }
 
-    /** Returns the directories that were written after fatal errors, newest first. */
+    /** Returns the directories into which this replica dumped its state after fatal errors, newest first. */
     private List<Path> evidenceDirectories() throws IOException {
         Path all = replica.ground.config.dataFolder().resolve("evidence");
         if (!Files.isDirectory(all)) {
@@ -196,7 +199,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
                         .lines()
                         .toList()) {
                     secrets.add(line);
-                    secrets.add(line.substring(line.indexOf('=') + 1)); // The value in a file of name=value lines.
+                    secrets.add(line.substring(line.indexOf('=') + 1)); // The line may be name=value.
                 }
             }
         }

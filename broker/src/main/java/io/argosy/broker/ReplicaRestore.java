@@ -98,7 +98,7 @@ public final class ReplicaRestore implements AutoCloseable {
     private static ArchiveOpener openArchive(BrokerConfig config, RestoreConfig restore, ComponentLifecycle lifecycle) {
         BackupConfig backup = config.backup();
         try {
-            var unused = backup.loadKeys(); // An unusable key file fails the start.
+            var unused = backup.loadKeys(); // Fail at startup if the encryption key file is unusable.
             ObjectStore store = lifecycle.add("backup store", ObjectStores.open(restore.from(), backup.storeOptions()));
             return () -> new Archive(store, backup.loadKeys(), config.group());
         } catch (IOException | IllegalArgumentException e) {
@@ -116,8 +116,8 @@ public final class ReplicaRestore implements AutoCloseable {
     }
 
     /**
-     * Registers the metric that shows how far a standby lags behind the backup that it replays. An ordinary broker
-     * reports 0, so the metric does not disappear when a standby is promoted.
+     * Registers the metric that shows how far a standby replica lags behind the backup that it replays. Ordinary
+     * brokers report 0, so that the metric does not disappear when the standby becomes the primary.
      */
     static void registerLag(ServerMetrics metrics, DoubleSupplier seconds) {
         metrics.gauge("argosy.standby.lag.seconds", "Age of the last log entry that a standby has replayed", seconds);

@@ -70,10 +70,10 @@ final class RestoreConfigKeys {
     }
 
     /**
-     * Parses a date and a time with an optional zone. A relative time is rejected, because it would differ between
-     * replicas and restarts.
+     * Parses a date and time with an optional time zone. A relative time is rejected, because it would mean a different
+     * instant on each replica and after each restart.
      *
-     * @param local the zone of a time that names none
+     * @param local the time zone to use if the text has none
      */
     static Instant parseTime(String text, ZoneId local) {
         Matcher parts = TIME.matcher(text.strip());

@@ -35,10 +35,11 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
     private RestoringBroker() {}
 
     /**
-     * Starts the restore, or the ordinary broker if there is nothing to restore.
+     * Starts restoring the data directory from a backup, after which the broker starts. If there is nothing to restore,
+     * the broker starts immediately.
      *
-     * @param failure called if the restore or the later start of the broker fails
-     * @throws ServerStartException if the first start fails
+     * @param failure called if the restore fails, or if the broker fails to start after the restore
+     * @throws ServerStartException if the startup fails before this method returns
      */
     public static RestoringBroker<Broker> start(BrokerConfig config, RestoreConfig restore, FatalErrorHandler failure) {
         return start(
@@ -110,7 +111,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
         broker = Optional.of(lifecycle.add("broker", ordinary.get()));
     }
 
-    /** Returns the ordinary broker; empty while the restore runs. */
+    /** Returns the running broker; empty while its data directory is still being restored from a backup. */
     public Optional<B> broker() {
         return broker;
     }

@@ -46,10 +46,7 @@ public interface BatchLocatorApi {
         /** Records the offset at which the fetch response told the client to continue. */
         void sent(long nextOffset);
 
-        /**
-         * Returns whether a fetch that found no new messages should now repeat its lookup, instead of continuing to
-         * wait for messages.
-         */
+        /** Returns whether a long-polling fetch should stop waiting and look for new messages again. */
         boolean isReady();
     }
 

@@ -13,9 +13,9 @@ import java.util.List;
 public interface GroupMembershipApi {
 
     /**
-     * Long-polls the member list of a consumer group. Completes when the list differs from the list in the request, or
-     * on timeout. The request also acts as a heartbeat: a consumer is a member while its request is outstanding, and
-     * for a few seconds afterwards.
+     * Long-polls the member list of a consumer group. Completes when the current list differs from the list in the
+     * request, or on timeout. The request also acts as a heartbeat: a consumer is a member while its request is
+     * outstanding, and for a few seconds afterwards.
      */
     void watch(CallContext context, WatchRequest request, Completion<WatchResult> completion);
 

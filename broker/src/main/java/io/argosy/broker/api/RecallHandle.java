@@ -33,9 +33,9 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
     }
 
     /**
-     * Returns the explanation for a client that tries to cancel a delayed message that is no longer waiting for
-     * delivery. The broker remembers a cancellation for only one day, so the fate of an older message is reported as
-     * unknown.
+     * Returns the error text for a client that tries to cancel a delayed message that is no longer waiting for
+     * delivery. The broker remembers cancellations for only one day. For an older message, the text therefore says that
+     * it is unknown whether the message was delivered or cancelled.
      */
     public String fate(long nowMillis) {
         String due = "it was due at " + Instant.ofEpochMilli(dueMillis);

@@ -32,8 +32,8 @@ final class HostConnections {
     }
 
     /**
-     * Sends one request. After a failure, the next request uses a new connection, because gRPC would wait ever longer
-     * before it reconnects to a host that is starting.
+     * Sends one request. If it fails, the connection is replaced for the next request. On the old connection, gRPC's
+     * growing reconnect backoff would delay contact with a host that is just starting.
      */
     <Q, R> CompletableFuture<R> call(HostPort address, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
         ManagedChannel channel = channels.computeIfAbsent(
@@ -53,7 +53,10 @@ final class HostConnections {
                 });
     }
 
-    /** Returns the cause of a failed request in a few words that stay the same while the cause does. */
+    /**
+     * Returns a short description of why a request failed. Repeated failures with the same cause get the same text, so
+     * that the caller can avoid logging them again.
+     */
     static String describe(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof UnknownHostException) {

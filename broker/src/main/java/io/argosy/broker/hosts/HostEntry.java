@@ -19,7 +19,10 @@ import java.util.stream.Collectors;
  */
 public record HostEntry(String host, OptionalInt clientPort) {
 
-    /** The distances of the other ports from the client port of a {@code HOST:PORT} entry. */
+    /**
+     * If a host is configured as {@code HOST:PORT}, that port is its client port. Adding these offsets gives its peer,
+     * admin and metrics ports.
+     */
     public static final int PEER_OFFSET = 1;
 
     public static final int ADMIN_OFFSET = 2;
@@ -85,8 +88,8 @@ public record HostEntry(String host, OptionalInt clientPort) {
     /**
      * Returns the address of one of this host's ports.
      *
-     * @param offset the port's distance from the client port, which applies if the entry has a port
-     * @param configured the port to use if the entry has none
+     * @param offset the number to add to the client port, if this host is configured as {@code HOST:PORT}
+     * @param configured the port to use if this host is configured without a port
      */
     public HostPort address(int offset, int configured) {
         return new HostPort(host, clientPort.isPresent() ? clientPort.getAsInt() + offset : configured);

@@ -25,12 +25,15 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
     /** The amount by which a host's replica ID grows each time that its data directory is replaced. */
     static final int ID_STEP = 10;
 
-    /** How long after {@code bootstrap.at} the broker group may be created automatically. */
+    /**
+     * The length of the period in which hosts without data may bootstrap their Raft group automatically. The period
+     * starts at the time given by the setting {@code bootstrap.at}.
+     */
     public static final Duration BOOTSTRAP_PERIOD = Duration.ofHours(1);
 
     /**
-     * How long before {@code bootstrap.at} the broker group may already be created. That time came from another
-     * machine's clock, which may be ahead.
+     * The setting {@code bootstrap.at} is the time from which hosts may bootstrap their Raft group automatically. They
+     * may start this much earlier, because that time was taken from another machine's clock, which may be ahead.
      */
     private static final Duration CLOCK_SKEW_MAX = Duration.ofMinutes(5);
 
@@ -54,7 +57,10 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
         return slot >= 1 && slot <= addresses.size() ? Optional.of(addresses.get(slot - 1)) : Optional.empty();
     }
 
-    /** Returns whether {@code bootstrap.at} permits an automatic bootstrap at the given time. */
+    /**
+     * Returns whether the given time is in the period, set by {@code bootstrap.at}, in which the hosts may bootstrap
+     * their Raft group automatically.
+     */
     boolean isBootstrapPeriod(Instant now) {
         return bootstrapAt
                 .filter(at -> !now.isBefore(at.minus(CLOCK_SKEW_MAX)) && now.isBefore(at.plus(BOOTSTRAP_PERIOD)))

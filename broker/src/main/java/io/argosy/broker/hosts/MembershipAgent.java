@@ -37,9 +37,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes this replica a voter of its broker group without an operator: it creates the group, joins it, or replaces the
- * previous replica of its slot. One thread repeatedly observes the hosts and carries out the step that {@link
- * MembershipPlanner} chooses. While the replica is a voter that knows its leader, the agent sends no requests.
+ * Makes this replica a voter of its broker group (Raft group), without help from an operator. The agent bootstraps the
+ * group, joins it, or replaces the member that this host ran with an earlier data directory.
+ *
+ * <p>One thread repeatedly queries the other hosts, and carries out the step that {@link MembershipPlanner} chooses. No
+ * requests are sent while the replica is a voter and knows its leader.
  */
 public final class MembershipAgent implements AutoCloseable {
 
@@ -47,7 +49,9 @@ public final class MembershipAgent implements AutoCloseable {
 
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
-    /** The pause after a rejected or failed step, and while an operator is needed. */
+    /**
+     * The delay before the next attempt to join the Raft group, if the last attempt failed or needs an operator's help.
+     */
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
@@ -63,12 +67,12 @@ public final class MembershipAgent implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private final CompletableFuture<Void> idChanged = new CompletableFuture<>();
 
-    /** Why the replica is not a voter yet, as of the latest observation. */
+    /** The most recent reason why this replica is not yet a voter of its Raft group. */
     private volatile Optional<String> reason;
 
     private volatile boolean wasReady;
 
-    /** Whether the ID file is known to exist. Confined to the agent's thread. */
+    /** Whether the file that stores this replica's ID is known to exist. Used only on the agent's thread. */
     private boolean idStored;
 
     /**
@@ -90,19 +94,25 @@ public final class MembershipAgent implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /** Starts the agent. Call this once the admin port is open, because the leader queries it. */
+    /**
+     * Starts the agent. The admin port must already be open, because the Raft leader queries a joining replica on that
+     * port.
+     */
     public void start() {
         thread.start();
     }
 
-    /** Returns a future that completes when another replica ID is stored, and the broker must be restarted. */
+    /**
+     * Returns a future that completes when this replica has stored a new replica ID. The broker must then be restarted
+     * to use that ID.
+     */
     public CompletableFuture<Void> idChanged() {
         return idChanged;
     }
 
     /**
-     * Returns why the replica is not ready, or empty if it is. After a start, the replica must also have the whole log,
-     * so that a rolling restart does not stop the last replica that has it.
+     * Returns why the replica is not ready, or empty if it is ready. A newly started replica is not ready until it has
+     * the whole log. Otherwise a rolling restart could move on and stop the last replica with a complete log.
      *
      * @param general the readiness check that applies to every replica
      */
@@ -113,7 +123,8 @@ public final class MembershipAgent implements AutoCloseable {
         if (problem.isPresent() || wasReady) {
             return problem;
         }
-        // Read the status again: backfilling begins with the snapshot that may just have ended the catch-up.
+        // Read the Raft status again, because the replica may have just caught up by installing a snapshot. It then
+        // still has to copy (backfill) the log entries from before that snapshot.
         if (raft.status().backfilling()) {
             return Optional.of("this replica is still backfilling older messages");
         }
@@ -182,7 +193,8 @@ public final class MembershipAgent implements AutoCloseable {
                 failures.put(request.getKey(), HostConnections.describe(e));
             }
         }
-        // Read the local status last, so that it is at least as recent as what the other hosts say about this store.
+        // Read this replica's own status last, so that it is at least as recent as what the other hosts report about
+        // this replica.
         reports.put(hosts.ownSlot(), ReplicaReport.of(config.group(), raft.status()));
         History history = history(reports);
         return new MembershipPlanner(hosts, reports, failures, history, clock.instant()).next();
@@ -195,7 +207,10 @@ public final class MembershipAgent implements AutoCloseable {
                 .noneMatch(id -> HostList.slotOf(id) == hosts.ownSlot() && id < config.replica());
     }
 
-    /** Records any evidence of the broker group on disk, because name servers forget a group that stays away. */
+    /**
+     * Determines whether this replica's Raft group has ever existed, according to the other hosts and the name servers.
+     * If so, records that on disk, because name servers forget a Raft group that stays offline.
+     */
     private History history(Map<Integer, ReplicaReport> reports) throws IOException, InterruptedException {
         if (idFile.exists()) {
             return History.EXISTED;
@@ -244,7 +259,9 @@ public final class MembershipAgent implements AutoCloseable {
         idStored = true;
     }
 
-    /** Carries out a step, and returns the pause before the next observation. */
+    /**
+     * Carries out one step toward becoming a Raft voter, and returns how long to wait before choosing the next step.
+     */
     private Duration perform(MembershipStep step)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         int self = config.replica();
@@ -314,7 +331,7 @@ public final class MembershipAgent implements AutoCloseable {
         return INTERVAL;
     }
 
-    /** Sets the text for the readiness endpoint, and logs it if it has changed. */
+    /** Sets the status text that the readiness endpoint shows, and logs the text if it has changed. */
     private void report(String text, boolean warning) {
         if (reason.equals(Optional.of(text))) {
             return;

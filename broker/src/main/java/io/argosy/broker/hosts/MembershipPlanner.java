@@ -18,10 +18,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Derives a replica's next {@link MembershipStep} from one observation of its broker group. This is a pure function.
+ * Chooses the next step that a replica takes to become a voter of its broker group (Raft group). The choice is a pure
+ * function of the status that the hosts have reported. A host's slot is its position in the configured host list.
  *
- * @param reports the reports of the hosts that responded, including this one, by slot
- * @param failures why each other host did not respond, by slot
+ * @param reports the status of each host that responded, including this host, by slot
+ * @param failures the error for each host that did not respond, by slot
  * @param history whether the broker group is known to have existed
  */
 record MembershipPlanner(
@@ -31,10 +32,16 @@ record MembershipPlanner(
         History history,
         Instant now) {
 
-    /** The only slot that bootstraps, so that the hosts do not compete. */
+    /**
+     * Only the host at this position in the configured host list bootstraps the Raft group, so that several hosts do
+     * not try at once.
+     */
     private static final int BOOTSTRAPPING_SLOT = 1;
 
-    /** Evidence from outside the Raft logs. Without it, the loss of all disks would look like a first start. */
+    /**
+     * Whether the broker group (Raft group) has existed before, according to sources other than the Raft logs. Without
+     * this information, the loss of all disks would look like the first start of a new broker group.
+     */
     enum History {
         /** A name server or another host has reported the broker group since this data directory was created. */
         EXISTED,
@@ -79,7 +86,10 @@ record MembershipPlanner(
                 .orElseGet(() -> withoutLeader(views));
     }
 
-    /** A replica that acted on a wrong host list could take the slot of a healthy replica and remove it. */
+    /**
+     * Returns an error if the status of some host contradicts the configured host list. With a wrong list, this replica
+     * could mistake a healthy replica for its own predecessor and remove it from the Raft group.
+     */
     private Optional<String> misconfiguration() {
         for (Map.Entry<Integer, ReplicaReport> each : reports.entrySet()) {
             ReplicaReport report = each.getValue();
@@ -101,7 +111,7 @@ record MembershipPlanner(
             return new Wait("the data directory is empty; waiting for " + missingHosts());
         }
         if (own().id() != hosts.ownSlot()) {
-            // A bootstrap requires the first ID of every slot.
+            // To bootstrap the Raft group, each host must use its initial replica ID: its position in the host list.
             return new MembershipStep.ChangeId(hosts.ownSlot());
         }
         if (hosts.bootstrapAt().isEmpty()) {
@@ -140,14 +150,16 @@ record MembershipPlanner(
                 .isPresent()) {
             return new MembershipStep.None();
         }
-        // This store may be needed for the first election.
+        // Finish an interrupted bootstrap that lists this replica as a member. The first leader election may need this
+        // replica's vote.
         for (Map.Entry<Integer, GroupView> view : views.entrySet()) {
             if (own().group().isEmpty()
                     && view.getValue().memberWith(own().store()).isPresent()) {
                 return new MembershipStep.FinishBootstrap(view.getKey());
             }
         }
-        // The advice to force a recovery, which can lose messages, is wrong while another host knows a leader.
+        // If another host knows a leader, just wait for that leader. Do not advise the operator to force a recovery,
+        // which can lose messages.
         Optional<Integer> leader = views.values().stream()
                 .max(Comparator.comparingLong(GroupView::term))
                 .map(GroupView::leader)
@@ -203,14 +215,16 @@ record MembershipPlanner(
     }
 
     /**
-     * Removes the old member before the promotion. In the other order, a group of three would have four voters of which
-     * one is lost, and could not commit anything if the new replica failed too.
+     * Chooses the next step for a replica that is already a Raft member. If it replaces a lost replica, the lost one is
+     * removed before this one becomes a voter. In the other order, a group of three would have four voters, of which
+     * one is lost. That group could not commit anything if the new replica failed too.
      */
     private MembershipStep asMember(int leaderSlot, GroupView leader, Member self) {
         if (!self.voter() && !self.caughtUp()) {
             return new Wait("replica " + self.id() + " is a learner and is copying the log");
         }
-        // Never remove a newer member: an old disk that returns must not evict its replacement.
+        // Look for a member that this replica replaces. Consider only lower IDs, which are older: a replica that
+        // returns with an old disk must not remove its own replacement.
         Optional<Integer> older = leader.members().stream()
                 .map(Member::id)
                 .filter(id -> HostList.slotOf(id) == hosts.ownSlot() && id < self.id())
@@ -222,8 +236,9 @@ record MembershipPlanner(
     }
 
     /**
-     * Blocks a replacement while another member of this slot responds to the leader. Two machines then claim the slot,
-     * for example because a replaced machine has returned with an empty disk and its old host list.
+     * Returns the given step, unless another running member has this host's position in the host list. In that case an
+     * operator must intervene. This happens, for example, if a machine was replaced and then returns with an empty disk
+     * and its old host list.
      */
     private MembershipStep unlessSlotIsInUse(GroupView leader, MembershipStep step) {
         return leader.responsive().stream()

@@ -21,7 +21,7 @@ sealed interface MembershipStep {
      */
     record FinishBootstrap(int sourceSlot) implements MembershipStep {}
 
-    /** Stores another replica ID and restarts the broker under it. */
+    /** Stores a new replica ID in the data directory, and restarts the broker with that ID. */
     record ChangeId(int id) implements MembershipStep {}
 
     /** Asks the leader to add this replica as a learner. */

@@ -36,7 +36,8 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
 
     /**
-     * Returns the slot that the key {@code self} names: a slot number, an entry, or an entry's host name.
+     * Returns this process's position in the host list, as given by the setting {@code self}. That setting is a
+     * position, a complete list entry, or the host name of an entry.
      *
      * @throws IllegalArgumentException with a user-facing message unless exactly one entry matches
      */
@@ -56,7 +57,7 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
     }
 
     /**
-     * Returns the slot of this machine.
+     * Returns the position of this machine in the host list, counted from 1.
      *
      * @throws IllegalArgumentException with a user-facing message unless exactly one entry matches
      */
@@ -82,7 +83,9 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
                 .toList();
     }
 
-    /** Returns whether two host names are equal, or one is the first label of the other. */
+    /**
+     * Returns whether two host names are equal, or one is the short form of the other, such as "a" for "a.example.com".
+     */
     private static boolean isSameName(String one, String other) {
         String a = one.toLowerCase(Locale.ROOT);
         String b = other.toLowerCase(Locale.ROOT);
@@ -93,7 +96,10 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
         return !IP_ADDRESS.matcher(name).matches() && label.indexOf('.') < 0 && name.startsWith(label + ".");
     }
 
-    /** Prefers the kernel's value, because {@link InetAddress#getLocalHost} fails if the name does not resolve. */
+    /**
+     * Returns this machine's host name. Asks the kernel first, because {@link InetAddress#getLocalHost} fails if the
+     * name does not resolve.
+     */
     private static Optional<String> systemHostName() {
         try {
             return Optional.of(

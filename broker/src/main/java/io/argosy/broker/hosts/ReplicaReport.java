@@ -50,9 +50,10 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
     }
 
     /**
-     * A voter or learner.
+     * A voter or learner of the Raft group.
      *
-     * @param caughtUp whether the member responds and has the whole log; only a leader knows this, and only of others
+     * @param caughtUp whether the member is reachable and has the whole log; known only to the leader, and only for its
+     *     followers
      */
     record Member(int id, UUID store, boolean voter, boolean caughtUp) {}
 
@@ -91,7 +92,10 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
                         .toList());
     }
 
-    /** Returns why a host's response describes no store, or empty if {@link #of(DescribeReplicaResponse)} accepts it. */
+    /**
+     * Returns why a host's status response is unusable, for example because the host is being restored from a backup.
+     * Returns empty if {@link #of(DescribeReplicaResponse)} can convert the response.
+     */
     static Optional<String> problemOf(DescribeReplicaResponse response) {
         if (!response.getStoreUuid().isEmpty()) {
             return Optional.empty();
@@ -143,8 +147,9 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
     }
 
     /**
-     * Returns whether this store was never a member as far as it knows, and so may still change its replica ID. Entry 1
-     * does not count as data, because a store receives it before it is added.
+     * Returns whether this replica, as far as it knows, has never been a member of the Raft group. If so, it may still
+     * change its replica ID. Its log may contain entry 1, because a joining replica receives that entry before it
+     * becomes a member.
      */
     boolean isUnused() {
         return group.map(view -> view.lastIndex <= 1 && view.memberWith(store).isEmpty())

@@ -36,8 +36,8 @@ final class ConsumeModeTracker {
     private Term term = new Term(0, 0);
 
     /**
-     * The consumer groups that may be recorded as having connected consumers. They are checked periodically, so that
-     * each record is removed once the consumers are gone.
+     * The consumer groups for which the replicated state may say "has connected consumers". They are checked
+     * periodically, so that this mark is removed once their consumers are gone.
      */
     private final Set<String> watched = new HashSet<>();
 

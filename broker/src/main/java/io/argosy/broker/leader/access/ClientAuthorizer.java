@@ -42,8 +42,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates and authorizes clients against this replica's copy of the users and permissions. If the cluster has
- * none, every client may do everything.
+ * Authenticates and authorizes clients against this replica's copy of the users and permissions. If the cluster has no
+ * users or permissions, every client may do everything.
  */
 public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAccessControl {
 
@@ -148,8 +148,9 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /**
-     * Marks an anonymous client from another machine as blocked, unless the configuration allows such clients. The mark
-     * is part of the identity because the request may be forwarded to the leader, which cannot see where it came from.
+     * Marks the identity of an anonymous client from another machine as blocked, unless the configuration allows such
+     * clients. The mark is stored in the identity because the request may be forwarded to the leader, which cannot see
+     * the client's address.
      */
     private AuthenticationResult blockIfRemote(AuthenticationResult identity, boolean elsewhere) {
         return openToEverybody || !elsewhere || identity.isKnown() ? identity : identity.denyRemote();
@@ -325,8 +326,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         }
         Caller caller = new Session(headers.clientId(), identify(headers), address);
         List<AccessPermission> wanted = new ArrayList<>();
-        // Admin tools declare a special consumer group just to browse messages, which needs no permission on that
-        // consumer group. Receiving messages or committing offsets with it still does.
+        // Admin tools name a special consumer group when they only browse messages. Browsing needs no permission on
+        // that group, although receiving messages or committing offsets does.
         if (!claim.group().isEmpty() && !ResourceNames.isToolGroup(claim.group())) {
             wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
         }

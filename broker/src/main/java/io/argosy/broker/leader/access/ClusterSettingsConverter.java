@@ -17,9 +17,9 @@ public final class ClusterSettingsConverter {
     private ClusterSettingsConverter() {}
 
     /**
-     * Returns whether a version stamp of the cluster settings is well formed. It needs a cluster ID, a positive era
-     * (epoch) and a positive version number. It must also name the broker group that accepts changes to the settings
-     * (the "home").
+     * Returns whether a version stamp of the cluster settings is well formed. A valid stamp has a cluster ID, a
+     * positive epoch (called "era") and a positive version number. It also names the broker group that accepts changes
+     * to the settings (called "home").
      */
     public static boolean isValid(SettingsStamp stamp) {
         return stamp.getClusterId().size() == CLUSTER_BYTES

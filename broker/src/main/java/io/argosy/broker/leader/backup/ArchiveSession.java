@@ -44,18 +44,24 @@ final class ArchiveSession {
         DIVERGED
     }
 
-    /** The components that can be created only after the backup's journal has been opened. */
+    /**
+     * The components that can be created only after the backup's journal (its list of uploaded objects) has been
+     * opened.
+     */
     private record OpenJournal(JournalWriter writer, CheckpointUploader checkpoints, BackupMaintenance maintenance) {}
 
     private final SessionContext context;
 
-    /** The replicated backup state at the start of this session, before it read anything from the object store. */
+    /**
+     * The backup's state according to the Raft log, as of the start of this session. It does not reflect anything that
+     * the session has read from the object store.
+     */
     private final BackupState initial;
 
     private final TimelineStarter starter;
     private final Optional<ProgressReporter> reporter;
 
-    /** Runs the requests that read or append to the journal, one at a time. */
+    /** Runs the requests that read or append to the backup's journal (its list of uploaded objects), one at a time. */
     private final TaskSlot journal;
 
     private final TaskSlot barrier;
@@ -64,7 +70,10 @@ final class ArchiveSession {
     private Optional<OpenJournal> open = Optional.empty();
     private Optional<ChunkPipeline> chunks = Optional.empty();
 
-    /** The newest state of the journal that is known to match the local log. */
+    /**
+     * The newest state of the backup's journal (its list of uploaded objects) that is known to be consistent with the
+     * local Raft log.
+     */
     private Optional<JournalHead> accepted = Optional.empty();
 
     private BackupProgress progress;
@@ -73,8 +82,8 @@ final class ArchiveSession {
     private Optional<String> divergence = Optional.empty();
 
     /**
-     * The log index that the backup must reach to complete a hand-over to a standby cluster. No later entry was
-     * acknowledged to a client. Empty until that index is known.
+     * During a planned switch to a standby cluster, the log index up to which entries must be backed up before the
+     * standby can take over. No later entry was acknowledged to a client. Empty until that index is known.
      */
     private OptionalLong handOverIndex = OptionalLong.empty();
 
@@ -97,7 +106,7 @@ final class ArchiveSession {
         return status;
     }
 
-    /** Starts every task that is due and possible. */
+    /** Starts every backup task that is due and can run now. */
     void advance() {
         switch (phase) {
             case CHOOSING -> starter.advance();
@@ -122,8 +131,8 @@ final class ArchiveSession {
     }
 
     /**
-     * Opens the backup's journal, or creates it if the timeline is new. Runs on the I/O executor, and returns the step
-     * that the event loop must run next.
+     * Opens the backup's journal (its list of uploaded objects), or creates the journal if there is none yet. Runs on
+     * the I/O executor, and returns the step that the event loop must run next.
      */
     private Runnable resumeOrBegin() throws IOException {
         Archive archive = context.environment.archive().open();
@@ -164,15 +173,16 @@ final class ArchiveSession {
         if (isFenced(head)) {
             sealed();
         } else if (head.seal().isPresent()) {
-            // A backup reset has closed this timeline. If this broker group did the reset itself, applying that command
-            // ends this session. Otherwise a copy of the broker group did it.
+            // An operator's backup reset has closed this journal to writes. If the reset was run on this broker group,
+            // this session ends as soon as the reset command is applied. If the session is still running after that,
+            // the reset came from a copy of this broker group.
             confirmThen(committedIndex -> diverged("a copy of this broker group has reset the backup"));
         } else if (head.number() < progress.recordNumber()) {
             diverged("the journal ends at record " + head.number() + ", but record " + progress.recordNumber()
                     + " was written: the store has lost objects");
         } else {
-            // The journal was read before leadership is confirmed here. So if this broker group wrote the journal, its
-            // last entry cannot be above the confirmed commit index.
+            // Check that this broker group wrote the backup's journal (its list of uploaded objects). The journal was
+            // read before the commit index is confirmed here, so its last log entry must not be above that index.
             confirmThen(committedIndex -> journal.run(
                     "compare the journal with the log", () -> matchesLog(head.last(), committedIndex), matches -> {
                         if (matches) {
@@ -190,7 +200,10 @@ final class ArchiveSession {
         return head.seal().filter(seal -> seal.reason() != Seal.Reason.RESET).isPresent();
     }
 
-    /** Keeps reading the journal after a divergence, so that a take-over still fences this broker group. */
+    /**
+     * Polls the backup's journal to detect that a standby cluster has taken over, after which this broker group must
+     * reject clients. Used when uploads have stopped because the backup no longer matches the local log.
+     */
     private void lookForSeal(JournalWriter writer) {
         if (journal.isReady()
                 && writer.head().seal().isEmpty()
@@ -229,8 +242,8 @@ final class ArchiveSession {
             try {
                 return last.term() == context.dependencies.log().termAt(last.index());
             } catch (TrimmedException deleted) {
-                // Retention has deleted the local entry, so assume a match. If another cluster writes to this backup,
-                // its next journal record will reveal that.
+                // Retention has deleted the local log entry, so assume that it matches the entry in the backup. If
+                // another cluster writes to this backup, its next write will reveal the conflict.
                 return true;
             }
         }
@@ -291,8 +304,8 @@ final class ArchiveSession {
     private void archive(OpenJournal parts, ChunkPipeline pipeline) {
         boolean handingOver = initial.mode() == BackupState.Mode.HANDING_OVER;
         pipeline.advance(handingOver || context.dependencies.retentionWaits().getAsBoolean());
-        // A checkpoint upload may reuse objects of an older checkpoint, and expiry deletes such objects. The two
-        // therefore never run at the same time.
+        // Never upload a checkpoint (a state snapshot) while expired backup objects are being deleted. The new
+        // checkpoint may reuse objects of an older checkpoint, and those could be among the deleted ones.
         parts.checkpoints.advance(progress, !parts.maintenance.isExpiring());
         if (parts.checkpoints.isIdle()) {
             parts.maintenance.advance(progress, this::verified);
@@ -313,8 +326,8 @@ final class ArchiveSession {
     }
 
     /**
-     * Starts the most urgent write to the backup's journal. Chunks of log entries have a low priority, because under
-     * load some are always waiting and would starve the other writes.
+     * Starts the most urgent write to the backup's journal (its list of uploaded objects). Recording uploaded log
+     * entries has a low priority. Under load, some are always waiting, and they would starve the other writes.
      */
     private void writeJournal(OpenJournal parts, ChunkPipeline pipeline) {
         JournalWriter writer = parts.writer;
@@ -336,7 +349,8 @@ final class ArchiveSession {
                     () -> writer.commitUsers(index, users.get().encode(), context.millis()),
                     () -> archivedUsers = users);
         } else if (checkpoint.isPresent()) {
-            // Try only once, so that a checkpoint that cannot be committed does not block the backup of log entries.
+            // Try only once to add this checkpoint (a state snapshot) to the backup, so that repeated failures cannot
+            // block the backup of log entries.
             parts.checkpoints.finished();
             commit("commit a checkpoint", () -> writer.commitCheckpoint(checkpoint.get(), context.millis()), () -> {
                 parts.maintenance.requestExpiry();
@@ -377,7 +391,8 @@ final class ArchiveSession {
                 what,
                 () -> {
                     try {
-                        // An earlier, failed request may have loaded newer journal records. Treat those as a conflict.
+                        // If an earlier, failed request has loaded journal records that this session has not checked
+                        // yet, report a conflict instead of running the request.
                         return Optional.of(writer.head().number() == number ? request.call() : CommitResult.CONFLICT);
                     } catch (ExpiredTimelineException e) {
                         return Optional.<CommitResult>empty();

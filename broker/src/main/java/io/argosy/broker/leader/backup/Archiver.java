@@ -51,26 +51,31 @@ public final class Archiver implements AutoCloseable {
             LongSupplier nanoClock) {}
 
     /**
-     * Identifies a backup session. When either value changes, the running session is ended.
+     * Identifies one uninterrupted run (session) of the backup on the leader. When either value changes, the running
+     * session is ended.
      *
-     * @param generation the number of times that the backup's mode or timeline has changed
+     * @param generation the number of times that the backup has changed its mode, or has started a new history of the
+     *     log (a timeline)
      */
     private record SessionKey(long term, long generation) {}
 
     private record Running(SessionKey key, ArchiveSession session) {}
 
-    /** The replicated backup state, with a counter that grows whenever the backup's mode or timeline changes. */
+    /**
+     * The replicated state of the backup, with a change counter. The counter grows whenever the backup changes its mode
+     * or starts a new history of the log (a timeline).
+     */
     private record Observed(BackupState state, long generation) {}
 
     private final Dependencies dependencies;
     private final ScheduledTaskThread loop;
     private final AtomicLong errors = new AtomicLong();
 
-    // The applier thread writes these two fields.
+    // The next two fields are written by the thread that applies Raft log entries.
     private volatile AppliedEnd applied = new AppliedEnd(0, 0);
     private volatile Observed observed;
 
-    // The event loop writes these two fields.
+    // The next two fields are written by the backup's event loop.
     private volatile Optional<Running> running = Optional.empty();
     private boolean tickScheduled;
 
@@ -84,7 +89,10 @@ public final class Archiver implements AutoCloseable {
         dependencies.leadership.onChange(this::wake);
     }
 
-    /** Deletes the local checkpoints that an earlier process left behind. Call this before an archiver is created. */
+    /**
+     * Deletes the local state snapshots that an earlier broker process took for the backup and left behind. Call this
+     * before an archiver is created.
+     */
     public static void deleteLeftovers(BackupEnvironment environment) {
         CheckpointUploader.delete(environment.checkpointDirectory());
     }
@@ -134,7 +142,8 @@ public final class Archiver implements AutoCloseable {
     }
 
     private void wake() {
-        // Only an optimization for a running backup session, which would also notice the change at its next tick.
+        // Wake up the event loop if a backup is running or should start. For a running backup this only saves time,
+        // because its periodic check would notice the change too.
         if (wanted(observed).isPresent() || running.isPresent()) {
             post(() -> {});
         }

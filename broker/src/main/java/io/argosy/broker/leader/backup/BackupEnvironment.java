@@ -31,7 +31,7 @@ public record BackupEnvironment(
      */
     public static final int IO_THREADS = ChunkPipeline.UPLOADS_MAX + 4;
 
-    /** Opens the broker group's archive. May block. */
+    /** Opens this broker group's backup in the object store. May block. */
     @FunctionalInterface
     public interface ArchiveOpener {
         /** @throws IOException if the store is not configured or the key file is unusable; the message says which */
@@ -42,8 +42,10 @@ public record BackupEnvironment(
     @FunctionalInterface
     public interface Snapshotter {
         /**
-         * @param directory must not exist yet
-         * @return the applied index of the snapshot
+         * Writes a snapshot of the replicated state.
+         *
+         * @param directory the directory to create for the snapshot; it must not exist yet
+         * @return the index of the last log entry that the snapshot includes
          */
         long snapshot(Path directory) throws IOException;
     }

@@ -16,10 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes expired backup objects after each checkpoint, and verifies the backup once a day.
+ * Deletes expired objects from the backup after each checkpoint (an uploaded state snapshot), and verifies the backup
+ * once a day.
  *
- * <p>A failed expiry is not retried until after the next checkpoint. Retrying would block checkpoints forever on an
- * object store that forbids deletions. A verification can take hours, so no other task waits for it.
+ * <p>A failed deletion is not retried until after the next checkpoint. No checkpoint is taken during a deletion, so
+ * immediate retries would block checkpoints forever if the object store forbids deletions. A verification can take
+ * hours, so no other task waits for it.
  */
 final class BackupMaintenance {
 
@@ -27,7 +29,10 @@ final class BackupMaintenance {
 
     private static final Duration VERIFY_INTERVAL = Duration.ofDays(1);
 
-    /** The shorter verification interval for a damaged backup, so that the alert ends soon after a repair. */
+    /**
+     * The interval between verifications once the backup was found to be damaged. It is shorter than the normal
+     * interval, so that the alert about the damage ends soon after a repair.
+     */
     private static final Duration VERIFY_AGAIN_INTERVAL = Duration.ofHours(1);
 
     private static final Duration VERIFY_RETRY = Duration.ofMinutes(1);
@@ -43,7 +48,8 @@ final class BackupMaintenance {
     private boolean expiryRequested;
 
     /**
-     * The earliest time that must stay restorable in the next expiry. Empty unless an expiry is ready to be committed.
+     * The cutoff for the next deletion of expired backup objects: the earliest point in time that must stay restorable.
+     * Empty unless such a deletion is ready to start.
      */
     private OptionalLong cutoffMillis = OptionalLong.empty();
 
@@ -62,7 +68,7 @@ final class BackupMaintenance {
     }
 
     /**
-     * Starts an expiry or a verification of the backup, if one is due.
+     * Starts deleting expired backup objects or verifying the backup, if either is due.
      *
      * @param verified receives the problem that a verification found, or an empty string
      */
@@ -117,8 +123,8 @@ final class BackupMaintenance {
     }
 
     /**
-     * If an expiry is ready to be committed, returns and clears its cutoff: the earliest time that must stay
-     * restorable.
+     * If a deletion of expired backup objects is ready to start, returns and clears its cutoff. The cutoff is the
+     * earliest point in time that must stay restorable.
      */
     OptionalLong takeExpiryCutoff() {
         OptionalLong taken = cutoffMillis;
@@ -127,8 +133,9 @@ final class BackupMaintenance {
     }
 
     /**
-     * Deletes the expired objects from the object store, after the expiry has been recorded in the backup's journal.
-     * Then deletes whole timelines that ended before the cutoff.
+     * Deletes the expired backup objects from the object store. Called once the backup's journal (its list of objects)
+     * has recorded them as expired. Also deletes the timelines (earlier histories of the log) that ended before the
+     * cutoff time.
      */
     void expiryCommitted(long committedCutoffMillis) {
         expiry.run("delete expired objects", () -> writer.deleteGarbage(DELETIONS_PER_TASK), deleted -> {

@@ -28,7 +28,8 @@ record BackupStatus(
         boolean handedOver) {
 
     /**
-     * How long a gap in the backup is still reported as a health issue after the backup has become restorable again.
+     * A backup has a gap if retention deleted log entries before they were uploaded. The gap is reported as a health
+     * issue for this long after the backup has become restorable again.
      */
     private static final Duration GAP_REPORTED_FOR = Duration.ofDays(1);
 
@@ -41,8 +42,8 @@ record BackupStatus(
         BackupStatus own =
                 leader.orElseGet(() -> new BackupStatus(state.progress(), 0, 0, Optional.empty(), false, false, false));
         BackupProgress progress = own.progress;
-        // A checkpoint carries the time of its last log entry. An idle broker group writes only one entry per backup
-        // heartbeat, so allow for that interval too.
+        // A checkpoint (a state snapshot in the backup) is dated by its last log entry. An idle broker group writes
+        // only periodic heartbeat entries, so a fresh checkpoint can look one heartbeat interval old.
         long overdueMillis = config.checkpointInterval()
                 .multipliedBy(3)
                 .plus(ProgressReporter.HEARTBEAT)

@@ -23,7 +23,7 @@ final class CheckpointUploader {
 
     private static final Logger log = LoggerFactory.getLogger(CheckpointUploader.class);
 
-    /** The time between checkpoint attempts while the backup has no usable checkpoint. */
+    /** The delay between attempts to take a checkpoint (a state snapshot) while the backup has no usable one. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /** A checkpoint that has been taken, but is not yet committed to the backup. */
@@ -55,8 +55,9 @@ final class CheckpointUploader {
         if (pending.isEmpty()) {
             if (mayStart && isDue(progress)) {
                 takenNanos = Optional.of(context.nanos());
-                // Pieces that are already in the object store are normally reused. If verification found damage, one of
-                // them may be the damaged object, so upload everything again.
+                // A checkpoint is uploaded in pieces, and pieces that are already in the object store are normally
+                // skipped. If the backup is known to be damaged, upload all pieces again, because any of them may be
+                // affected.
                 boolean reusePieces = progress.damage().isEmpty();
                 slot.run("take a checkpoint", () -> take(reusePieces), taken -> pending = Optional.of(taken));
             }
@@ -88,8 +89,8 @@ final class CheckpointUploader {
         Path directory = parent.resolve(context.environment.ids().get().toString());
         boolean keep = false;
         try {
-            // A restore needs the log entries after the snapshot's trim index. Reading the trim index before taking the
-            // snapshot can only give a lower value, so no needed entry is left out.
+            // To restore this snapshot, all log entries that retention has not deleted yet are needed too. Read the
+            // first such index before taking the snapshot. The index only grows, so an early read cannot omit an entry.
             long neededFromIndex = context.trimIndex() + 1;
             long index = context.environment.snapshots().snapshot(directory);
             CheckpointUpload upload =
@@ -118,7 +119,7 @@ final class CheckpointUploader {
                 .map(Pending::upload);
     }
 
-    /** Forgets the uploaded checkpoint, which the journal has accepted or rejected. */
+    /** Forgets the uploaded checkpoint, after the attempt to commit it to the backup has succeeded or failed. */
     void finished() {
         pending = Optional.empty();
         uploaded = false;

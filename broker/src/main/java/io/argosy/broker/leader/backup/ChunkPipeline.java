@@ -26,8 +26,8 @@ final class ChunkPipeline {
     static final int UPLOADS_MAX = 4;
 
     /**
-     * The maximum number of chunks that have been read from the log but not yet committed to the backup. It can be
-     * high, because a chunk's entries are released from memory once it is uploaded.
+     * The maximum number of chunks (batches of log entries) that have been read for upload but not yet committed to the
+     * backup. The limit can be high, because an uploaded chunk no longer keeps its entries in memory.
      */
     private static final int UNCOMMITTED_MAX = 32;
 
@@ -40,10 +40,11 @@ final class ChunkPipeline {
     private static final int READ_BYTES = 256 << 10;
 
     /**
-     * The entries of one chunk.
+     * The log entries that are uploaded together as one backup object.
      *
-     * @param logBytes their size in the log
-     * @param onlyProgress whether all of them are BACKUP_PROGRESS commands
+     * @param logBytes the size of these entries in the log
+     * @param onlyProgress whether all of these entries merely record the backup's own progress (BACKUP_PROGRESS
+     *     commands)
      */
     private record Contents(ChunkBuilder entries, long logBytes, boolean onlyProgress) {}
 
@@ -75,8 +76,8 @@ final class ChunkPipeline {
     private long lastReadNanos;
 
     /**
-     * How far the log has been read, on the same scale as {@link AppliedEnd#bytes}. This is an estimate until a read
-     * first reaches the last applied entry.
+     * How many bytes of the log have been read for upload, counted in the same way as {@link AppliedEnd#bytes}. This is
+     * an estimate until the reading has caught up with the applied entries for the first time.
      */
     private long readBytes;
 
@@ -87,8 +88,8 @@ final class ChunkPipeline {
     private long unreadSinceMillis;
 
     /**
-     * True until a read first reaches the last applied entry. Until then, reads do not wait for
-     * {@code backup.interval}.
+     * Whether the backup is still reading its initial backlog of log entries. If so, it reads continuously instead of
+     * once per {@code backup.interval}.
      */
     private boolean catchingUp = true;
 
@@ -195,14 +196,17 @@ final class ChunkPipeline {
     }
 
     /**
-     * Returns whether the backup must record a gap now: retention has deleted the next entry to read, and all earlier
-     * entries are backed up.
+     * Returns whether the backup must now record that log entries are missing from it. That is the case if retention
+     * has deleted the next entry to upload, and all earlier entries are backed up.
      */
     boolean isAtGap() {
         return isBehindTrim() && chunks.isEmpty() && !reader.isRunning();
     }
 
-    /** Returns the chunks that can be committed to the backup: the oldest ones, up to the first unfinished upload. */
+    /**
+     * Returns the uploaded chunks (batches of log entries) that can be committed to the backup. Chunks are committed in
+     * log order, so the list ends before the first unfinished upload.
+     */
     List<ChunkRef> committable() {
         return chunks.stream()
                 .takeWhile(chunk -> chunk.stored.isPresent())

@@ -27,11 +27,14 @@ final class SessionContext {
      */
     record AppliedEnd(long index, long bytes) {}
 
-    /** The {@link Archiver}, as a session sees it. */
+    /** The services that the {@link Archiver} provides to the backup session that it runs. */
     interface Owner {
         AppliedEnd applied();
 
-        /** Runs the action on the event loop, and then lets the session continue. Callable from any thread. */
+        /**
+         * Runs the action on the backup's event loop, and then starts any backup tasks that are due. Callable from any
+         * thread.
+         */
         void post(Runnable action);
 
         void countError();
@@ -96,7 +99,10 @@ final class SessionContext {
                 0);
     }
 
-    /** Returns a future of the applied index, which fails unless a quorum confirms that this replica leads. */
+    /**
+     * Asks a quorum to confirm that this replica is still the leader. The future returns the applied log index, or
+     * fails if the leadership is not confirmed.
+     */
     CompletableFuture<Long> confirmLeadership() {
         return dependencies.proposer().confirm();
     }
@@ -123,8 +129,8 @@ final class SessionContext {
     void chargeUpload(long bytes) {
         long rate = environment.config().bytesPerSecond();
         if (rate > 0) {
-            // Carry over up to one second of unused upload allowance. Otherwise the time between two polls would be
-            // lost, and the real rate would stay below the limit.
+            // Carry over up to one second of unused upload allowance. Uploads start only at periodic checks, so without
+            // this the actual rate would stay below the configured limit.
             long earliestNanos = nanos() - Duration.ofSeconds(1).toNanos();
             long fromNanos = nextUploadNanos - earliestNanos < 0 ? earliestNanos : nextUploadNanos;
             nextUploadNanos = fromNanos + (long) (1e9 * bytes / rate);

@@ -27,11 +27,12 @@ public final class StoreProbe {
     }
 
     /**
-     * Runs the leader's part of the test: writes a probe object, lets the other replicas look for it, and deletes it.
+     * Runs the leader's part of the object store test. Writes a test object, asks the other replicas to look for that
+     * object, and then deletes it. The test also fails if the store holds another cluster's active backup, or if
+     * another cluster has taken over this broker group's backup.
      *
-     * @param groupUuid an open timeline of a broker group with another UUID is a problem, and so is a
-     *     timeline of this broker group that was taken over
-     * @param others asks the other replicas to {@link #follow} with the ID of the probe
+     * @param groupUuid the UUID of this broker group, which distinguishes its backup from those of other clusters
+     * @param others asks the other replicas to call {@link #follow} with the ID of the test object
      */
     public CompletableFuture<Optional<String>> lead(
             UUID groupUuid, Function<UUID, CompletableFuture<Optional<String>>> others) {
@@ -73,7 +74,10 @@ public final class StoreProbe {
                 .or(() -> takenOver(timelines, groupUuid));
     }
 
-    /** Looks for the seal of a take-over, which precedes the first record of the successor's timeline. */
+    /**
+     * Returns an error if another cluster has taken over this broker group's backup. Checks whether a take-over has
+     * sealed (closed) the backup, because that happens before the other cluster writes anything of its own.
+     */
     private static Optional<String> takenOver(List<Timeline> timelines, UUID groupUuid) {
         return timelines.stream()
                 .map(Timeline::head)
@@ -86,7 +90,10 @@ public final class StoreProbe {
                         + ". Give this cluster its own backup.url");
     }
 
-    /** Checks this replica's access to the store, and looks for the leader's probe. */
+    /**
+     * Runs a follower's part of the object store test. Checks that this replica can see the test object that the leader
+     * wrote, and can write and delete an object of its own.
+     */
     public CompletableFuture<Optional<String>> follow(UUID leaderProbe) {
         return attempt(() -> {
             Archive archive = environment.archive().open();

@@ -45,7 +45,7 @@ final class TaskSlot {
     /**
      * Runs blocking work on the I/O executor.
      *
-     * @param what completes "cannot ..." in the description of a failure
+     * @param what a verb phrase for the error text, such as "read the journal" in "cannot read the journal"
      */
     <T> void run(String what, Callable<T> work, Consumer<T> done) {
         CompletableFuture<T> result = new CompletableFuture<>();
@@ -62,7 +62,7 @@ final class TaskSlot {
         });
     }
 
-    /** Occupies the slot until the future completes. */
+    /** Treats the future as the running task, so that no other task starts until the future completes. */
     <T> void await(String what, CompletableFuture<T> future, Consumer<T> done) {
         running = true;
         var unused = future.whenComplete((result, failure) -> context.post(() -> {

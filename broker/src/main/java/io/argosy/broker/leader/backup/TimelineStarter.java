@@ -34,8 +34,8 @@ final class TimelineStarter {
     private final long recoveryEpoch;
 
     /**
-     * @param takenOver runs if this broker group finds, after a forced recovery, that another cluster has taken over
-     *     its backup
+     * @param takenOver called if it turns out that another cluster has taken over this broker group's backup; this can
+     *     be discovered after a forced Raft recovery
      */
     TimelineStarter(SessionContext context, BackupState state, Runnable takenOver) {
         this.context = context;
@@ -54,8 +54,8 @@ final class TimelineStarter {
         if (!slot.isReady()) {
             return;
         }
-        // List the timelines before confirming leadership. The list then cannot contain a timeline that a newer leader
-        // has begun, which must not be sealed.
+        // List the backup's timelines (histories of the log) first, and confirm leadership afterwards. The listed
+        // timelines will be closed to writes, and this order ensures that none of them belongs to a newer leader.
         slot.run(
                 "list the timelines",
                 this::openTimelines,
@@ -66,7 +66,10 @@ final class TimelineStarter {
                 }));
     }
 
-    /** Returns this broker group's timelines that are not sealed. Runs on the I/O executor. */
+    /**
+     * Returns this broker group's backup timelines (histories of the log) that are still open for writes. Runs on the
+     * I/O executor.
+     */
     private List<UUID> openTimelines() throws IOException {
         Archive archive = context.environment.archive().open();
         try {
@@ -84,8 +87,9 @@ final class TimelineStarter {
     }
 
     /**
-     * Seals the given timelines, and decides whether the new timeline can reuse the objects of the previous one. Runs
-     * on the I/O executor, and returns the step that the event loop must run next.
+     * Closes the given backup timelines (histories of the log) to writes. Also decides whether the new timeline can
+     * reuse the objects of the previous one. Runs on the I/O executor, and returns the step that the event loop must
+     * run next.
      */
     private Runnable sealAll(List<UUID> earlier) throws IOException {
         Archive archive = context.environment.archive().open();

@@ -142,8 +142,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private volatile boolean consumed;
 
     /**
-     * Tests whether a consumer group is reading a topic through remoting, RocketMQ's older TCP protocol. While it is,
-     * its members that use other protocols receive nothing from that topic.
+     * Tests whether a consumer group is reading a topic through remoting, RocketMQ's older TCP protocol. If so, the
+     * group's members that use other protocols receive nothing from that topic.
      */
     private volatile BiPredicate<String, String> readElsewhere = (group, topic) -> false;
 
@@ -158,8 +158,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final ByteBudget parkingSlots;
 
     /**
-     * Returns the client name to record in a lease, which says who has received a message. The name is the user plus
-     * the client ID. It is only the client ID while the cluster's feature level is too low for user names in leases.
+     * Returns the name under which a consumer is recorded as the holder of the messages that it receives. The name is
+     * the user plus the client ID. The user is omitted while the cluster's feature level does not support it.
      */
     String holder(Caller caller) {
         return parts.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
@@ -272,8 +272,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Sets the predicate that tells whether a consumer group is reading a topic through RocketMQ's remoting protocol.
-     * While it is, its receive requests over other protocols return no messages from that topic.
+     * Sets the predicate that tells whether a consumer group is reading a topic through remoting, RocketMQ's older TCP
+     * protocol. If so, the group's members that use other protocols receive nothing from that topic.
      */
     public void yieldToRemoting(BiPredicate<String, String> others) {
         readElsewhere = others;
@@ -459,11 +459,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Deletes a consumer group or replaces it with a restored one. Discards its in-memory state, and then proposes the
+     * Deletes a consumer group, or undoes its deletion. Discards the group's in-memory state, and then proposes the
      * command to the Raft log.
      *
-     * @param command builds that command. Its argument is a fresh value of the increasing counter that is embedded in
-     *     receipt handles.
+     * @param command builds the log command, given a new lease ID (the increasing number that is embedded in receipt
+     *     handles)
      */
     private void replaceGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> answer) {
         asLeader(answer, () -> {
@@ -562,8 +562,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             GroupTopicKey key, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> answer) {
         long handlesFrom = term.nextNonce();
         // In a FIFO topic, an offset reset must not break ordering. Messages that consumers are still processing
-        // therefore stay marked as in flight (leased). This needs a minimum feature level, because older brokers would
-        // mistake these leftover leases for ordinary ones.
+        // therefore stay marked as in flight. This needs a minimum feature level, because older brokers cannot tell
+        // such messages from those delivered after the reset.
         boolean inOrder = policies.filtersAreKept()
                 && parts.topics().topic(key.topicId()).filter(TopicView::isFifo).isPresent();
         Map<Integer, QueueProgress> before = parts.applied().copyOf(key.group(), key.topicId());
@@ -800,9 +800,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /**
-     * Runs periodic maintenance, such as making the unacknowledged messages of departed consumers available for
-     * redelivery. A departure normally triggers that at once. But this replica was not notified of consumers that left
-     * before it became the leader.
+     * Runs periodic maintenance, such as releasing the unacknowledged messages of departed consumers for redelivery.
+     * Those messages are normally released as soon as the consumer leaves. This method covers consumers that left
+     * before this replica became the leader.
      */
     private void sweep() {
         Set<String> clients = new TreeSet<>();

@@ -98,7 +98,7 @@ public final class ConsumerGroupExpiry {
         }
         checkedNanos = now;
         // A new leader needs some time (ClientRegistry.GRACE) to learn which clients are connected to other replicas.
-        // Until then it expires no consumer group, because an active group could look idle.
+        // Until then, do not expire any consumer group, because an active group could look idle.
         boolean knowsClients = now - notActiveNanos >= ClientRegistry.GRACE.toNanos();
         // Exclude the internal consumer groups that track redrives (re-publishing of dead-letter messages). They must
         // never expire, because their offsets record which messages were already redriven.

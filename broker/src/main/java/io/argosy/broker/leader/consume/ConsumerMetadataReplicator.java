@@ -86,8 +86,8 @@ public final class ConsumerMetadataReplicator {
     }
 
     /**
-     * Sets the value of a metadata record. Has no effect on a follower. The record counts against {@code user}: a full
-     * table evicts from the user with the most records.
+     * Sets the value of a metadata record. Has no effect on a follower. The record is attributed to {@code user}. When
+     * the table of records is full, the user with the most records loses some.
      */
     public void put(String user, UUID digest, long value) {
         synchronized (this) {

@@ -52,10 +52,11 @@ record OffsetResetPlan(ResetMode move, long offset, long handlesFrom) {
     }
 
     /**
-     * Returns the progress changes that reset the offset of a queue in which the consumer group has no offset yet.
+     * Returns the progress changes for an offset reset in a queue that the consumer group has never read.
      *
-     * @param pulled whether the group reads other queues of the topic by offset. If so, the first change is an offset
-     *     commit, so that this queue's lag is also computed from committed offsets.
+     * @param pulled whether the group commits offsets in other queues of the topic, as opposed to acknowledging single
+     *     messages. If so, the first change is an offset commit, so that lag is computed in the same way for all
+     *     queues.
      */
     List<ProgressChange> firstChanges(boolean pulled) {
         ProgressChange commit = new ProgressChange.PullCommitted(offset);

@@ -57,9 +57,9 @@ record OffsetService(ConsumeService consuming) implements ConsumerOffsetApi {
     }
 
     /**
-     * Converts an offset commit of a RocketMQ remoting consumer into a change of its consumer group's progress. The
-     * consumer group may also have a second position in the queue, from consumers that acknowledge single messages. If
-     * so, the change moves both positions to the committed offset.
+     * Converts the offset commit of a consumer that uses RocketMQ's remoting protocol into a change of its consumer
+     * group's progress. Other members of the group may acknowledge single messages, and their position in the queue is
+     * stored separately. If so, the change moves that position to the committed offset too.
      */
     private ProgressChange movedTo(GroupQueueKey queue, long offset) {
         Optional<QueueProgress> opened =

@@ -230,8 +230,8 @@ final class PullService implements PullByOffsetApi {
 
         /**
          * Responds to a pull while an operator has paused the consumer group. A RocketMQ remoting consumer gets an
-         * error, which it logs before it retries. Other pull consumers get an empty response, because they would throw
-         * an error to the application.
+         * error, which it logs before it retries. Other pull consumers get an empty response, because their client
+         * libraries would pass an error on to the application.
          */
         private void paused(Pause pause) {
             if (remoting) {
@@ -269,8 +269,8 @@ final class PullService implements PullByOffsetApi {
                             .filter(message -> message.isFor(group) && !isRetryOfOthers(message))
                             .toList();
             if (messages.isEmpty()) {
-                // The scanned range has no message for this consumer, so move past it. Each message either failed the
-                // filter, was just deleted by retention, or is a dead-letter retry that is addressed to another
+                // Skip the scanned offsets, because none of their messages is for this consumer. Each one failed the
+                // filter, was just deleted by retention, or was re-published from a dead-letter queue for another
                 // consumer group.
                 from = Math.max(from, sight.end());
                 if (consuming.loop().nanoTime() - pollUntilNanos >= 0) {

@@ -188,10 +188,10 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
     }
 
     /**
-     * Fails the request because its receipt handle is invalid. The client drops the message on this error, so the
-     * verdict must survive a leader change. It might not: an earlier try of this request may have used up the handle,
-     * and that change may be uncommitted. The error is therefore sent only after all outstanding changes are committed
-     * and a quorum has confirmed the leadership.
+     * Fails the request because its receipt handle is invalid. On this error the client drops the message, so the
+     * handle must also be invalid at any future leader. An uncommitted change, such as an earlier try of this request,
+     * may have invalidated the handle. The error is therefore sent only after all outstanding changes are committed and
+     * a quorum has confirmed the leadership.
      */
     private void rejectHandle(PendingRequest completion) {
         Runnable reject =
@@ -246,8 +246,9 @@ record ReceiveAndAckService(ConsumeService consuming, MissingTopicWaiters absent
         long invisibleMillis = askedMillis;
         if (handle.autoRenew()) {
             room.subscription.held.nacked(handle);
-            // Skip the retry delay in two cases. After the last delivery attempt, the message goes straight to the
-            // dead-letter queue. And while the whole consumer group keeps failing, its delivery is already throttled.
+            // Skip the retry delay in two cases. First, after the last delivery attempt, because the message goes
+            // straight to the dead-letter queue. Second, while the consumer group fails on every message, because
+            // delivery to that group is already slowed down.
             invisibleMillis = room.backoff.isActive() || room.subscription.held.isLast(handle)
                     ? 0
                     : consuming

@@ -58,9 +58,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The maximum long-poll time of a RocketMQ SimpleConsumer while some broker group is being drained for removal. The
-     * consumer polls the broker groups one at a time. During a drain, one of them is often empty while another has a
-     * backlog, so the consumer should move on quickly.
+     * The maximum long-poll time of a RocketMQ SimpleConsumer while some broker group is being emptied for removal from
+     * the cluster. Such a consumer polls the broker groups one at a time. It should not wait long at an empty broker
+     * group while another one has a backlog.
      */
     private static final long DRAINING_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -276,9 +276,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             leaseMillis = consuming.policies().ackTimeout(group, topic.isFifo()).toMillis();
         }
         long nonce = consuming.term().nextNonce();
-        // The leases store this key to identify the request that created them. A key of 0 means "the consumer is known
-        // to have received the messages". A push consumer that sent no attempt ID would get 0, so use the unique nonce
-        // as its key.
+        // Each lease (record of a delivered message) stores a key that identifies the receive request. The key 0 is
+        // reserved to mean that the consumer has certainly received the message. If a push consumer's request has no
+        // ID, its key would be 0, so use the lease's unique number (nonce) instead.
         long key = attemptKey == 0 && autoRenew ? nonce : attemptKey;
         return new SubscriptionDispatcher.LeaseRequest(
                 messagesMax, clientId, key, nowMillis + leaseMillis, nonce, kind, autoRenew, filter);
@@ -424,11 +424,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void respond(LeasedBatch handOut, LeasedMessageLoader loaded) {
         if (!loaded.all().allMatch(message -> message.isFor(group))) {
-            // Some of the messages are dead-letter retries that are addressed to another consumer group, and must be
-            // skipped. Send nothing yet, and undo the leases (in-flight markers) of the whole batch.
-            //
-            // Otherwise the client could confirm a lease that also covers the skipped messages. If a failover then lost
-            // the skip, they would count as in flight, and block their ordering keys until the lease expires.
+            // Some of these messages were re-published from a dead-letter queue for another consumer group, and must be
+            // skipped. Send nothing yet, and undo the leases (in-flight markers) of the whole batch. Consecutive
+            // messages share a lease, so a client that confirms its messages could also confirm skipped ones. After a
+            // failover, those could count as in flight, and block their ordering keys until the lease expires.
             memory.release();
             consuming.loop().execute(() -> revoke(handOut, Optional.of(loaded), false));
             return;
@@ -468,8 +467,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Makes messages available again that were leased for this receive request but not sent to the client. If the
-     * request has not been answered yet, it is then retried or failed.
+     * Releases messages that were reserved for this receive request but never sent, so that they can be delivered
+     * again. If the request has not been answered yet, this method then retries or fails it.
      */
     private void revoke(LeasedBatch handOut, Optional<LeasedMessageLoader> loading, boolean answered) {
         ActiveSubscription opened = active.orElseThrow();
@@ -505,8 +504,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 }
                 leftOut(opened, slice, offset, slice.first() + slice.count(), undone);
             }
-            // Retention has deleted some of these messages. Drop them only after their leases were undone above, so
-            // that they are counted as deleted without having been read.
+            // Retention has deleted some of these messages. Drop them only now, when they are no longer marked as in
+            // flight, so that the statistics count them as deleted unread.
             if (min > slice.first()) {
                 lost = true;
                 opened.subscription.held.dropBelow(queueId, min);
@@ -556,9 +555,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     /**
-     * Frees messages that were reserved (leased) for a response but not included in it. Normally their leases are
-     * undone. But the client may have retried the request and received them in the second response. In that case the
-     * leases are only shortened.
+     * Releases messages that were reserved (leased) for a response but not included in it. Normally they become
+     * available again immediately. If the client has retried its request, however, the response to the retry may have
+     * delivered them. In that case their leases are only shortened.
      */
     private void leftOut(ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
         if (undone) {

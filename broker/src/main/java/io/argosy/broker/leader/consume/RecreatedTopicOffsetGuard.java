@@ -19,14 +19,14 @@ public final class RecreatedTopicOffsetGuard {
     private static final int POSITIONS_MAX = 50_000;
 
     /**
-     * A flag bit in a client's replicated record, whose low 32 bits hold the ID of the topic that the client last read.
-     * The flag means that the client may still commit an offset from a deleted topic of the same name.
+     * Each client has a replicated record with the ID of the topic that it last read, in the low 32 bits. This
+     * additional bit means that the client may still commit an offset from a deleted topic of the same name.
      */
     private static final long REDIRECTED = 1L << 32;
 
     /**
-     * Stands for "unknown" as a client's last offset in a deleted topic. That offset is not replicated, so a new leader
-     * must assume the highest possible value.
+     * The value to assume if it is unknown how far a client had read in a topic before the topic was deleted. That
+     * offset is not replicated, so a new leader must assume the highest possible value.
      */
     private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
 
@@ -131,10 +131,10 @@ public final class RecreatedTopicOffsetGuard {
         }
 
         /**
-         * Records that an offset commit of this client was accepted. After a topic was deleted and recreated, a commit
-         * above 0 shows that the client has switched to the new topic. A slow thread of the client may still commit an
-         * old offset. From now on, a commit counts as old only if the client is known to have reached that offset in
-         * the deleted topic.
+         * Records that an offset commit of this client was accepted. If the topic was deleted and recreated, a commit
+         * above 0 shows that the client has switched to the new topic. A slow client thread may still commit an offset
+         * from the deleted topic. From now on, such a commit is detected only if this leader knows how far the client
+         * had read in the deleted topic.
          */
         void committed(long offset) {
             last().filter(last -> offset > 0 && last.topicId == topicId && last.redirected)

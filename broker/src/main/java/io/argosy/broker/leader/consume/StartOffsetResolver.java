@@ -61,8 +61,8 @@ final class StartOffsetResolver {
 
     /**
      * Commits the current end of every queue as the consumer group's start position, and then runs the action on a
-     * worker thread. The commit is made only if the consumer group starts at the latest message and has never read the
-     * topic. It covers all queues at once, so a queue that later has no offset must be new.
+     * worker thread. Commits only if the consumer group starts at the latest message and has never read the topic. All
+     * queues are committed at once, so any queue without an offset must have been added to the topic later.
      */
     void commitIfLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)

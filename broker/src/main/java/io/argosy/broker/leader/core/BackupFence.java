@@ -46,11 +46,12 @@ public final class BackupFence {
     }
 
     /**
-     * Admits a Raft proposal, and counts it as in flight until {@link #leave}. Returns false if the fence is closed.
+     * Admits a Raft proposal, and counts it as in flight until {@link #leave}. Returns false if proposals are rejected
+     * because a standby cluster is replacing this broker group.
      */
     boolean enter() {
-        // Increment before checking the mode. isDrained reads the two in the opposite order, so either this proposal
-        // sees the closed fence, or isDrained sees this proposal.
+        // Increment the counter before checking whether proposals are allowed. isDrained reads the two values in the
+        // opposite order. So either this proposal is rejected, or isDrained sees that it is in flight.
         inFlight.incrementAndGet();
         if (mode.get().isFenced()) {
             leave();
@@ -67,7 +68,10 @@ public final class BackupFence {
         return EXEMPT.contains(kind);
     }
 
-    /** Returns whether the fence is closed, and every proposal that passed it has its outcome. */
+    /**
+     * Returns whether new Raft proposals are rejected because a standby cluster is taking over, and all earlier
+     * proposals have completed.
+     */
     public boolean isDrained() {
         return mode.get().isFenced() && inFlight.get() == 0;
     }
@@ -81,7 +85,10 @@ public final class BackupFence {
                 + ": connect to that cluster";
     }
 
-    /** Returns an authorizer that also rejects every use of a topic or consumer group while the fence is closed. */
+    /**
+     * Wraps the authorizer so that it rejects every use of a topic or consumer group once a standby cluster is
+     * replacing this broker group.
+     */
     public ResourceAuthorizer guard(ResourceAuthorizer access) {
         return new ResourceAuthorizer() {
             @Override

@@ -22,8 +22,8 @@ import java.util.function.Function;
 public record CommandProposer(RaftNode raft, CommandProposer.Results results, BackupFence fence) {
 
     /**
-     * Creates a proposer that ignores backup hand-overs. The other constructor takes a fence, which rejects commands
-     * once a standby broker group starts to take over.
+     * Creates a proposer without a {@link BackupFence}. It keeps accepting commands even while a standby cluster takes
+     * over from this broker group.
      */
     public CommandProposer(RaftNode raft, Results results) {
         this(raft, results, new BackupFence("", () -> BackupState.Mode.OFF));

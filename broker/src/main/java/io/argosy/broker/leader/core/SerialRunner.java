@@ -59,7 +59,7 @@ public final class SerialRunner {
 
     private Optional<Runnable> decide() {
         synchronized (lock) {
-            running = false; // The flag stays false if the supplier throws.
+            running = false; // Reset first, in case next.get() throws.
             Optional<Runnable> step = next.get();
             running = step.isPresent();
             return step;

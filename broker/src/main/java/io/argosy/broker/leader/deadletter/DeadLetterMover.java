@@ -161,7 +161,7 @@ public final class DeadLetterMover {
             MoveRequest next = waiting.removeFirst();
             if (next.active.closed()) {
                 next.onDone.accept(NOT_LEADING);
-                continue; // Drop the move: the next leader will find the message again.
+                continue; // The next leader will dead-letter this message instead.
             }
             inFlight++;
             // The log entry that moves the message refers to the message's current lease, so wait until that lease is
@@ -272,8 +272,8 @@ public final class DeadLetterMover {
             EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
             Optional<TopicView> topic = letters.or(() -> leases.topics().topic(destination(dead, message)));
             if (topic.isEmpty() && destination(dead, message).equals(ResourceNames.RETRY_PREFIX + owner(dead))) {
-                // The message goes back to the consumer group's retry topic, so create that topic first. It can be
-                // missing because ordered RocketMQ remoting consumers dead-letter messages without ever creating it.
+                // The message goes back to the consumer group's retry topic, so create that topic first. It may not
+                // exist, because RocketMQ remoting consumers that process messages in order never use a retry topic.
                 createAndMove(dead, destination(dead, message));
                 return;
             }
@@ -305,9 +305,9 @@ public final class DeadLetterMover {
     }
 
     /**
-     * Skips a message instead of dead-lettering it, because it is addressed to another consumer group. An operator
-     * re-published it from that group's dead-letter queue. It can be marked as in flight here if the previous leader
-     * failed just before skipping it.
+     * Skips a message instead of dead-lettering it, because an operator re-published it for another consumer group
+     * only. Such a message is normally skipped at delivery. It gets here if the previous leader marked it as in flight
+     * and then failed before skipping it.
      */
     private void skip(MoveRequest dead) {
         update(dead, held -> held.skip(dead.queue.queueId(), dead.offset));

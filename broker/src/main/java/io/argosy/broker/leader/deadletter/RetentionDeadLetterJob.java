@@ -59,8 +59,8 @@ public final class RetentionDeadLetterJob {
     private static final int FAILURES_MAX = 10;
 
     /**
-     * How many times a consumer group's unacknowledged messages are searched for ones to dead-letter. The second pass
-     * finds messages that were delivered, or whose lease was extended, during the first.
+     * The number of passes over a consumer group's unacknowledged messages, to find those that must be dead-lettered.
+     * The second pass finds messages that were delivered, or whose lease was extended, during the first pass.
      */
     private static final int SCANS = 2;
 

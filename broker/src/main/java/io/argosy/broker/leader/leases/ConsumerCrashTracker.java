@@ -28,10 +28,13 @@ public final class ConsumerCrashTracker {
         int messages;
         /**
          * Whether the consumer has sent a receive request to this leader, and has not lost a connection since its
-         * latest one.
+         * latest request.
          */
         boolean polling;
-        /** The time when the consumer last lost a connection. Responses sent shortly before may not have arrived. */
+        /**
+         * The time when the consumer last lost a connection. Responses that were sent shortly before that time may not
+         * have arrived.
+         */
         Optional<Long> lostNanos = Optional.empty();
         /**
          * The number of unacknowledged messages that the consumer had when it lost its connection. Reset to 0 when it
@@ -99,7 +102,7 @@ public final class ConsumerCrashTracker {
     public void polled(String clientId) {
         ConsumerState consumer = consumer(clientId);
         if (!consumer.polling) {
-            consumer.trial = Optional.empty(); // The consumer has survived the suspected message.
+            consumer.trial = Optional.empty(); // The consumer is back, so stop watching it for a crash.
         }
         consumer.polling = true;
         consumer.hadMessages = 0;

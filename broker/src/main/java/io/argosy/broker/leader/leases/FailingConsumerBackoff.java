@@ -42,18 +42,18 @@ public final class FailingConsumerBackoff {
     public static final long TRIAL_MILLIS = 10_000;
 
     /**
-     * A consumer group that fails on every message gets only an occasional test message. Its consumers should take
-     * turns, so each test message is reserved for this long for consumers that have not had one yet.
+     * A consumer group that fails on every message gets only an occasional test message. To make its consumers take
+     * turns, a consumer that has already had a test message waits this much longer than the others.
      */
     private static final long KEPT_MILLIS = 1_000;
 
     private static final int ROUND_MAX = 256;
 
     /**
-     * Limits the memory that test messages use during a long outage of a consumer group. Each never-delivered test
-     * message adds one more unacknowledged message. Beyond the limit on such messages, the wait before the next one is
-     * the length of the outage so far, divided by this number. The total then stays under 700 messages in three days,
-     * and under 1,200 in a year.
+     * A consumer group that fails on every message gets occasional test messages. Each new one stays unacknowledged and
+     * takes memory. So once the group has reached its limit of unacknowledged messages, new test messages become rarer:
+     * the delay between them is the length of the outage so far, divided by this number. That gives fewer than 700
+     * messages in three days, and fewer than 1,200 in a year.
      */
     private static final int NEW_TRIAL_PARTS = 100;
 
@@ -177,8 +177,8 @@ public final class FailingConsumerBackoff {
     }
 
     /**
-     * Returns whether a failing consumer group may get a never-delivered message to test its recovery. If so, the
-     * message may exceed the consumer group's limit on unacknowledged messages.
+     * Returns whether a consumer group that fails on every message may get one more new message, to test whether it has
+     * recovered. That message is delivered even if the group has reached its limit of unacknowledged messages.
      */
     boolean mayHoldOneMore() {
         return steadyMillis.getAsLong() >= nextNewMillis;

@@ -183,8 +183,8 @@ final class FifoDeliveryScheduler {
 
     private final Deque<PendingGroup> free = new ArrayDeque<>();
     /**
-     * The ordering keys whose cached offsets are used up, although they have more undelivered messages. The queue's
-     * index must be read again to refill their caches.
+     * The ordering keys that have more undelivered messages, but none of whose offsets is in memory. Their next offsets
+     * must be read from the queue's index.
      */
     private final Set<PendingGroup> drained = new LinkedHashSet<>();
 
@@ -373,10 +373,10 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Adds an offset to an ordering key's cached list of undelivered offsets. The list is bounded, so it is refilled by
-     * rereading the queue's index.
+     * Refills the bounded cache of an ordering key's undelivered offsets with one offset that was found by rereading
+     * the queue's index.
      *
-     * @param from the offset at which the rereading started. If the list ends before this offset, nothing is added,
+     * @param from the offset at which the rereading started. If that is past the end of the cache, nothing is added,
      *     because messages in between could be missed.
      */
     private void foundAgain(int hash, long offset, long from, int windowMax) {
@@ -523,8 +523,8 @@ final class FifoDeliveryScheduler {
             }
             reclassify(group);
         } else if (unknown.remove(offset)) {
-            // This in-flight message's ordering key was never resolved, so only release its memory. If an earlier index
-            // lookup found the message, it is still listed for delivery under its key.
+            // The ordering key of this in-flight message was never looked up, so there is no key to unblock. Only
+            // release the memory. If an earlier scan of the queue found the message, it is still listed for delivery.
             memory.release(OUT_BYTES);
         }
     }
@@ -550,9 +550,9 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Updates the status of a message group (the messages with one ordering key) after it has changed. With cached
-     * offsets, it is queued for delivery. If its remaining offsets are only in the queue's index, it is marked for a
-     * refill. With no messages left, it is forgotten.
+     * Updates the status of a message group (the messages with one ordering key) after a change. A group whose next
+     * offsets are in memory is queued for delivery. A group whose next offsets must be read from the queue's index is
+     * marked for that read. A group without messages is forgotten.
      */
     private void reclassify(PendingGroup group) {
         group.prune();

@@ -74,9 +74,9 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     @Override
     public Optional<SubscriptionFilters.ActiveFilters> activeFilters(Collection<MessageFilter> askedNow) {
         if (group.startsWith(ResourceNames.REDRIVE_PREFIX)) {
-            // This internal consumer group tracks which dead-letter messages were re-published. Report no filters for
-            // it, so that no message is skipped. A message that one re-publish command filters out must remain
-            // available for the next.
+            // This internal consumer group tracks which dead-letter messages an operator has re-published. Report no
+            // filters for it, so that no message is skipped. A message that does not match the filter of one operator
+            // command must stay available for later commands.
             return Optional.empty();
         }
         reevaluateSoon();
@@ -119,7 +119,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                 sight = context.scanner()
                         .scanQueue(topic.topicId(), queueId, ahead.filter, from, limit, MATCHES_MAX, BYTES_MAX);
             } catch (StoreClosedException e) {
-                return; // The replica is stopping, and the loop takes no more results.
+                return; // The replica is stopping, so the event loop no longer accepts the result of the scan.
             } catch (RuntimeException e) {
                 sight = CompletableFuture.failedFuture(e);
             }

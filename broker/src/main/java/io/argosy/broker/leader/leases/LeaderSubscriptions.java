@@ -202,9 +202,9 @@ public final class LeaderSubscriptions {
         }
 
         /**
-         * Schedules a retry of the waiting receive requests of a consumer group that fails on every message. Such a
-         * consumer group gets only an occasional test message, and the retry runs when the next one is due. It runs
-         * earlier if that is far off, because an operator may disable the slowdown meanwhile.
+         * A consumer group that fails on every message gets only an occasional test message. This method schedules a
+         * retry of the group's waiting receive requests for when the next test message is due. The delay is at most a
+         * second, because an operator may restore normal delivery meanwhile.
          */
         public void awaitTrial() {
             long nanos = TimeUnit.MILLISECONDS.toNanos(backoff.untilTrialMillis());
@@ -265,8 +265,8 @@ public final class LeaderSubscriptions {
     private long term;
     private long beganMillis;
     /**
-     * Consumers cannot renew their message leases during a leader election. A new leader therefore extends the
-     * renewable leases that it inherits until this time.
+     * The time until which a new leader extends the renewable message leases that it has inherited. Consumers could not
+     * renew those leases during the leader election.
      */
     private long graceEndMillis;
 
@@ -444,9 +444,9 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Marks messages as received if they were sent to a push consumer long enough ago. A lost response would have been
-     * noticed by now. If the consumer disconnects later, these messages are not redelivered early. Call this method
-     * every few seconds.
+     * Marks messages as received if they were sent to a push consumer so long ago that a lost response would have been
+     * noticed. Unlike recently sent messages, they are then not redelivered early if the consumer disconnects. Call
+     * this method every few seconds.
      */
     public void confirmOldLeases() {
         subscriptions.values().forEach(room -> room.subscription.held.pushLeases.confirmOld());
@@ -458,9 +458,9 @@ public final class LeaderSubscriptions {
     }
 
     /**
-     * Reloads a consumer group's delivery state for a topic after it was discarded, for example by an offset reset. The
-     * state must be in memory so that recently sent messages can be marked as received. The next poll would reload it
-     * too, but a busy consumer may not poll soon enough.
+     * Reloads a consumer group's delivery state for a topic after that state was discarded, for example by an offset
+     * reset. {@link #confirmOldLeases} needs the state in memory to mark sent messages as received. The next poll would
+     * reload it too, but a busy consumer may not poll soon enough.
      */
     private void openToConfirm(GroupTopicKey key, SubscriptionTermState history) {
         boolean hasLeases = applied.copyOf(key.group, key.topicId).values().stream()
@@ -787,10 +787,10 @@ public final class LeaderSubscriptions {
         List<QueueSnapshot> found = new ArrayList<>();
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             long end = context.queueMessages().maxOffset(topic.topicId(), queueId);
-            // An empty queue normally needs no start offset for this consumer group yet. There are two exceptions. A
-            // topic that retains unread messages does so only for consumer groups that have an offset. And if the
-            // consumer group starts at the latest message, a future leader would choose a later start and skip
-            // messages.
+            // Set the consumer group's start offset in this queue. An empty queue can be left out, except in two cases.
+            // First, if the topic keeps unread messages, because it keeps them only for groups that have an offset.
+            // Second, if the group starts at the latest message, because a future leader would choose a later offset
+            // and skip messages.
             if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == FullLogPolicy.REFUSE) {
                 long start = latest ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
@@ -825,7 +825,7 @@ public final class LeaderSubscriptions {
                 opened(room);
             } else if (outcome.isBusy()) {
                 openOnceStored(room);
-            } // Any other outcome means that the term is ending, which closes the subscription.
+            } // Otherwise the leadership is ending, and there is nothing to open.
         });
     }
 

@@ -46,8 +46,8 @@ public final class LeaseTable {
     private static final int REPEATS_MAX = 5;
 
     /**
-     * The redelivery delay for messages that a client has repeatedly requested again but apparently never received. The
-     * delay lets later messages be delivered first.
+     * A client may retry a receive request many times without ever getting the response. The messages of that response
+     * are then delayed by this time, so that later messages can be delivered first.
      */
     private static final long NEVER_ARRIVED_MILLIS = 10_000;
 
@@ -455,8 +455,8 @@ public final class LeaseTable {
 
     /**
      * Validates a receipt handle that a consumer presents, for example in an acknowledgement. A handle from before an
-     * offset reset is invalid, but shows that the consumer has finished with the message. The message's leftover lease
-     * is then ended.
+     * offset reset is invalid. It still shows that the consumer has finished with the message, so the message stops
+     * counting as in flight.
      */
     public HandleStatus use(ReceiptHandle handle, long nowMillis) {
         followClock(nowMillis);
@@ -503,9 +503,10 @@ public final class LeaseTable {
         if (lease.isPresent() && lease.get().nonce() == handle.nonce()) {
             return lease.get().visibleAtMillis() > nowMillis ? HandleStatus.VALID : HandleStatus.INVALID;
         }
-        // The receipt handle may be newer than the lease on record, if the previous leader failed before it replicated
-        // the new lease. Accept such a handle (design decision D20). Compare nonces, which increase with every
-        // delivery. Attempt numbers would not work, because some deliveries do not count as attempts.
+        // Accept a receipt handle that is newer than the recorded lease (design decision D20). This happens if the
+        // previous leader delivered the message and failed before replicating the lease. To tell which is newer,
+        // compare the lease IDs (nonces), which increase with every delivery. Attempt numbers would not work, because
+        // some deliveries do not count as attempts.
         boolean unheardOf = lease.map(Lease::nonce).orElse(0L) < handle.nonce();
         return unheardOf && inItsTime ? HandleStatus.VALID : HandleStatus.INVALID;
     }
@@ -706,8 +707,8 @@ public final class LeaseTable {
     }
 
     /**
-     * Acknowledges a message without delivering it, because it is a dead-letter retry that is addressed to another
-     * consumer group. This counts as neither a success nor a failure.
+     * Acknowledges a message without delivering it, because an operator re-published it from a dead-letter queue for
+     * another consumer group only. This counts as neither a successful nor a failed delivery.
      */
     public void skip(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);

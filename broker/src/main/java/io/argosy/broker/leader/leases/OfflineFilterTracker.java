@@ -65,9 +65,9 @@ final class OfflineFilterTracker {
     }
 
     /**
-     * Returns whether a message filter has been unused for longer than {@code keepMillis}. The time of last use is
-     * replicated only periodically, so after a leader failure it can be one such interval too old. That interval is
-     * added, so that a filter never expires too early.
+     * Returns whether a message filter has been unused for longer than {@code keepMillis}. The time of its last use is
+     * replicated only periodically, so a new leader may see a time that is too early. To compensate, the filter is kept
+     * for one extra replication interval.
      */
     static boolean isExpired(long usedMillis, long nowMillis, long keepMillis) {
         return nowMillis - usedMillis >= keepMillis + refreshMillis(keepMillis);

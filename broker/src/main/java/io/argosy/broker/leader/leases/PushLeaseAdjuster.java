@@ -24,8 +24,9 @@ import java.util.stream.Collectors;
 public final class PushLeaseAdjuster {
 
     /**
-     * How long after sending a message to a push consumer the broker still considers that the response may have been
-     * lost. A dead connection is detected within this time, because it is pinged once a minute and has 20 s to respond.
+     * For this long after a message is sent to a push consumer, the broker assumes that the message may have been lost
+     * in transit. A dead connection is detected within this time, because each connection is pinged once a minute and
+     * has 20 s to respond.
      */
     static final Duration UNCONFIRMED = Duration.ofSeconds(90);
 
@@ -81,9 +82,9 @@ public final class PushLeaseAdjuster {
     }
 
     /**
-     * Marks messages as received if they were sent to a push consumer long enough ago. A lost response would have been
-     * noticed by now. If the consumer disconnects later, these messages are not redelivered early. Call this method
-     * every few seconds.
+     * Marks messages as received if they were sent to a push consumer so long ago that a lost response would have been
+     * noticed. Unlike recently sent messages, they are then not redelivered early if the consumer disconnects. Call
+     * this method every few seconds.
      */
     void confirmOld() {
         long nowNanos = consumers.nanoTime();

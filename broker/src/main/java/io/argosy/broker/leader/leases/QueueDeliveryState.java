@@ -39,8 +39,8 @@ public final class QueueDeliveryState {
     /** Whether this queue is in the dispatcher's round-robin list of queues that may have messages to deliver. */
     boolean listed;
     /**
-     * The offset up to which messages that match no consumer's filter have been skipped. It is reset when the consumer
-     * group's filters change, which {@link #generation} detects.
+     * Messages that match no consumer's filter are skipped, and this is the offset up to which that has been done. The
+     * offset is reset when the consumer group's filters change, which {@link #generation} detects.
      */
     long settled;
 

@@ -156,9 +156,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Frees memory when the memory for tracking out-of-order acknowledgements is exhausted. An offset reset may have
-     * skipped messages that consumers are still processing, and the broker normally waits for those consumers. If such
-     * messages are the oldest in the queue, this method acknowledges them instead.
+     * A last resort when the memory for tracking out-of-order acknowledgements is exhausted. An offset reset may have
+     * skipped messages that consumers are still processing, and the broker normally waits for their acknowledgements.
+     * If these are the queue's oldest unacknowledged messages, this method stops waiting and marks them as
+     * acknowledged.
      */
     private void forgetSkipped(QueueDeliveryState queue) {
         while (held.isAckMemoryFull()) {
@@ -369,9 +370,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Redelivers one failed message to test whether a failing consumer group has recovered. The failed messages take
-     * turns, including those that are suspected of crashing consumers. Suspects are normally ranked by attempt count.
-     * That would always pick the same one here, because these tests do not count as attempts.
+     * Redelivers one failed message to test whether a consumer group that fails on every message has recovered. The
+     * failed messages are used in rotation, including those that are suspected of crashing consumers. The usual choice,
+     * the suspect with the most delivery attempts, would always be the same message, because these tests do not count
+     * as attempts.
      */
     private void giveInTurn(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch handOut) {
         for (Map<Long, UnackedMessage> part :
@@ -588,8 +590,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /**
-     * Skips old messages that were kept only for the filters of consumers that have left. This is a last resort. It
-     * happens when the memory for out-of-order acknowledgements is exhausted, and these messages would stall the queue.
+     * Skips old messages that match only the filters of consumers that have left. Such messages are normally kept in
+     * case those consumers return. They are skipped only as a last resort, when they would stall the queue because the
+     * memory for out-of-order acknowledgements is exhausted.
      */
     private void freeMemory(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
         long before = Math.min(queue.end - config.spanMax(), judges.decidedByPresent());

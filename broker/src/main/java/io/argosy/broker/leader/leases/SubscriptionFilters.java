@@ -131,8 +131,8 @@ final class SubscriptionFilters {
     }
 
     /**
-     * The minimum number of offsets that a filter's search may read ahead of its first unacknowledged match. This much
-     * is allowed even if the leader's memory for search results is exhausted.
+     * The search for messages that match a filter can always run this many offsets ahead of the first unacknowledged
+     * match. That holds even if the leader's memory for search results is exhausted.
      */
     private static final int SCAN_SPAN_MIN = 65_536;
 

@@ -75,9 +75,9 @@ public record CompactBatchPublisher(
     /**
      * The maximum total size of the batches that are combined into one Raft log entry.
      *
-     * <p>Combining up to this size adds little read cost. The log's file index is sparse, so reading any entry takes
-     * about this many bytes from disk anyway. The limit also keeps an entry below 65,536 messages, because every body
-     * has at least one byte.
+     * <p>An entry of this size is about as cheap to read as a smaller one. The log's file index is sparse, so every
+     * read takes about this many bytes from disk anyway. The limit also keeps an entry below 65,536 messages, because
+     * every message body has at least one byte.
      */
     private static final int MULTI_BYTES_MAX = 32 << 10;
 
@@ -245,9 +245,9 @@ public record CompactBatchPublisher(
     }
 
     /**
-     * Returns a retriable error if the batch uses format version 2, but this replica has not seen that version enabled.
-     * Clients use version 2 only after some replica has advertised it, so this replica must be a deposed leader. The
-     * error is retriable because the real leader may already have stored the batch.
+     * Returns a retriable error if the batch uses format version 2, but this replica does not know that version 2 is
+     * enabled. Clients use version 2 only after some replica has advertised it, so this replica must be an outdated,
+     * deposed leader. The client must retry, because the current leader may already have stored the batch.
      */
     private Optional<BrokerError> checkVersion(CompactBatch batch) {
         return batch.version() == CompactBatch.VERSION

@@ -47,8 +47,8 @@ final class IncomingMessage {
     long offset;
 
     /**
-     * The number that stands for the topic in the offset-based message ID that is returned to RocketMQ remoting
-     * producers.
+     * The numeric ID of the message's topic. It is embedded in the message ID that the broker returns to producers that
+     * use RocketMQ's remoting protocol.
      */
     int topicNumber;
 
@@ -59,8 +59,8 @@ final class IncomingMessage {
     Optional<String> recallHandle = Optional.empty();
 
     /**
-     * The ID with which the producer commits or rolls back a transactional message. Empty for other messages, whose
-     * response has the message ID in this place.
+     * The ID with which the producer commits or rolls back a transactional message. Empty for other messages; the
+     * response then reports the message ID instead.
      */
     Optional<String> transactionId = Optional.empty();
 

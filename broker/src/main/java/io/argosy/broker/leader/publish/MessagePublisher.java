@@ -427,9 +427,9 @@ public final class MessagePublisher implements Publisher {
         }
 
         /**
-         * Returns a key such that only batches with the same key are combined into one Raft log entry. The key is -1
-         * for immediate delivery. Delayed messages get the same key if their delivery times are close enough to be
-         * stored in one record of the state store.
+         * Returns a key that determines which batches may share a Raft log entry: only those with equal keys. The key
+         * is -1 for messages that are delivered immediately. Delayed messages have equal keys if their delivery times
+         * are close enough to be stored in one record of the state store.
          */
         long waitsFor() {
             return messages.get(0)

@@ -136,7 +136,7 @@ public final class PublishTopicResolver {
         if (topic.isPresent()) {
             listener.accept(open(topic.get()));
         } else if (ResourceNames.isRetryTopic(name)) {
-            create(caller, name, 1, type, listener); // Each broker group has its own retry topics.
+            create(caller, name, 1, type, listener); // Retry topics are local to each broker group.
         } else if (autoCreate.enabled() && ResourceNames.creatableBySend(name)) {
             elsewhere.checkCreation(name, reason -> {
                 if (reason.isPresent()) {

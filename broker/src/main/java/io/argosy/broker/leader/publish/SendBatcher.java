@@ -42,7 +42,10 @@ final class SendBatcher {
      */
     static final int GATHERED_BYTES_MAX = 8 << 20;
 
-    /** The estimated heap overhead of an accumulated message. It also bounds the number of messages in an entry. */
+    /**
+     * The estimated heap overhead of each message that waits to be batched. This overhead counts toward the size limit
+     * of a log entry, and so also limits the number of messages in an entry.
+     */
     private static final int OVERHEAD_BYTES = 512;
 
     /**

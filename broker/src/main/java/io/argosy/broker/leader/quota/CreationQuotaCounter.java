@@ -27,8 +27,8 @@ final class CreationQuotaCounter {
     static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * The names of topics or consumer groups that are about to be created, each with the time of its latest request.
-     * They count toward the quota in addition to the resources that existed at the last count.
+     * The names of the topics or consumer groups that are about to be created, each with the time when its creation was
+     * last requested. These names count toward the quota as if they already existed.
      */
     private final Map<String, Long> reserved = new HashMap<>();
 

@@ -16,7 +16,9 @@ final class QuotaTokenBucket {
 
     private final double perNano;
 
-    /** The time at which the tokens taken so far are refilled. Requests must wait until then. */
+    /**
+     * The time by which all tokens that were taken so far will have been refilled. New requests must wait until then.
+     */
     private long paidNanos;
 
     QuotaTokenBucket(long perSecond, long nowNanos) {

@@ -72,8 +72,8 @@ final class GroupMembership {
         }
         List<QueueSharingMembers> sets = new ArrayList<>();
         for (QueueSharingMembers part : parts) {
-            // Also merge sets that have a member in common. A member that changes its subscription briefly appears with
-            // both, until all replicas have seen the change.
+            // Also merge two sets of members if they have a member in common. When a member changes its subscription,
+            // it is listed under both the old and the new one until all replicas have seen the change.
             Set<String> ids = Set.copyOf(part.ids());
             List<QueueSharingMembers> linked = new ArrayList<>(sets);
             linked.removeIf(set -> !set.overlaps(part) && set.ids().stream().noneMatch(ids::contains));

@@ -102,7 +102,7 @@ final class MemberFilterCombiner {
                             ? MessageFilter.ofSql(first.getText())
                             : MessageFilter.ofTags(first.getText())));
         } catch (IllegalFilterException e) {
-            return Optional.empty(); // The error is not lost: that member's own pulls are rejected with it.
+            return Optional.empty(); // The consumer with this invalid filter gets the error when it pulls.
         }
     }
 }

@@ -39,8 +39,8 @@ public final class QueueLockTable implements QueueLockApi {
     static final int LOCKS_MAX = 200_000;
 
     /**
-     * A lock counts as one more toward the lock limit for every this many characters in its owner's client ID, because
-     * long IDs take memory too.
+     * Long client IDs take memory too. So for every this many characters in its owner's client ID, a lock counts one
+     * extra time toward the maximum number of locks.
      */
     private static final int SLOT_CHARS = 256;
 
@@ -143,8 +143,8 @@ public final class QueueLockTable implements QueueLockApi {
                 groups.membership(group).setOf(request.member()),
                 nowNanos + LOCK_DURATION.toNanos(),
                 share);
-        // Remember for each owner whether it conflicts with the caller. All queues that one request has locked share an
-        // owner object, so the same check would repeat.
+        // Cache whether each lock owner conflicts with the caller. One owner usually holds the locks of many queues, so
+        // the same check would otherwise be repeated.
         IdentityHashMap<Owner, Boolean> excluded = new IdentityHashMap<>();
         Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::excludes);
         List<Integer> locked = new ArrayList<>();

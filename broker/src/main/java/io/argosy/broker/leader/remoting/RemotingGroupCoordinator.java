@@ -42,16 +42,16 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     private static final int WAITING_MAX = 50_000;
 
     /**
-     * The maximum number of connections of consumer group members. To bound memory, a connection counts as one more for
-     * every {@link #SLOT_CHARS} characters in its IDs and address.
+     * The maximum number of connections of consumer group members. To bound memory, a connection counts one extra time
+     * for every {@link #SLOT_CHARS} characters in its IDs and address.
      */
     static final int CONNECTIONS_MAX = 50_000;
 
     private static final int SLOT_CHARS = 512;
 
     /**
-     * The prefix of a placeholder connection ID. After a leader change, a placeholder stands for a consumer that its
-     * peers have reported but that has not reconnected yet.
+     * The prefix of the connection ID of a placeholder member. After a leader change, a placeholder stands for a
+     * consumer that has not reconnected yet, but that other consumers have listed as a member of their group.
      */
     private static final String EARLIER = "earlier ";
 
@@ -275,8 +275,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         void addAssumed(String user, RemotingGroupMember member) {
             ByteBudget share = connectionSlots.of(user);
             String connection = EARLIER + member.id();
-            // Ignore the member list that a broadcasting consumer reports. Older leaders sent it the whole consumer
-            // group, including members that do not broadcast.
+            // Add no placeholder members on the word of a broadcasting consumer. Leaders of older versions told such a
+            // consumer about the whole consumer group, including members that do not broadcast.
             if (!member.mode().getBroadcasting()
                     && !share.isFull()
                     && !connections.containsKey(connection)

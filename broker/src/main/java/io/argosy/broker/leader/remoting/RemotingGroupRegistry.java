@@ -41,9 +41,9 @@ import java.util.stream.Stream;
 public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
     /**
-     * How long an offset commit is cached. Members of a consumer group with different filters may each read the same
-     * queue at their own pace. The stored offset is then the lowest of their cached commits. Running clients commit
-     * every 5 seconds.
+     * How long each consumer's offset commit is cached. Members of a consumer group that have different filters may
+     * read the same queue at different speeds. The cache is needed to store the lowest of their offsets as the group's
+     * offset. Running clients commit every 5 seconds.
      */
     static final Duration COMMIT_RETENTION = Duration.ofMinutes(10);
 

@@ -46,8 +46,8 @@ public interface LogCapacity {
     }
 
     /**
-     * Returns a capacity of the current log size plus 90% of the current free space. Replicas that share a disk leave
-     * each other space, because each sees the free space shrink.
+     * Returns a capacity that equals the log's current size plus 90% of the free disk space. This also works if several
+     * replicas share a disk, because the capacity of each log shrinks as the other logs grow.
      */
     static LogCapacity freeSpace(Disk disk, Path folder) {
         return (logBytes, spareBytes) -> {

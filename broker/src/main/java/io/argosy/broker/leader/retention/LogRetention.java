@@ -216,8 +216,8 @@ public final class LogRetention implements WriteGate {
             full(List.of());
         }
         waitingForBackup = false;
-        // Delete nothing if another broker group has taken over from this one's backup (it is "fenced"). This log may
-        // hold messages that the successor lacks.
+        // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
+        // This log may hold messages that never reached the standby.
         if (status.leading()
                 && !proposing
                 && !dropping
@@ -258,7 +258,10 @@ public final class LogRetention implements WriteGate {
         return dropping;
     }
 
-    /** Returns whether the last {@link #check} wanted to free the space of entries that are not in the backup yet. */
+    /**
+     * Returns whether the last retention check ({@link #check}) wanted to delete log entries that have not been backed
+     * up yet.
+     */
     public boolean isWaitingForBackup() {
         return waitingForBackup;
     }
@@ -310,13 +313,14 @@ public final class LogRetention implements WriteGate {
         }
         long byAge = ageIsDue || stoppedShort ? Math.min(byAge(status, now), archivedIndex) : 0;
         stoppedShort = false;
-        // A replica that needs trimmed entries gets a snapshot, so a slow follower does not block trimming.
+        // Do not wait for slow followers before deleting log entries. A follower that still needs those entries gets a
+        // snapshot instead.
         long bounded = Math.min(Math.max(bySize, byAge), status.appliedIndex());
         if (ageIsDue) {
             nextAgeCheckMillis = now + config.ageInterval().toMillis();
         }
-        // If topics have different retention periods, propose a trim command even when no log entry can be deleted. Its
-        // timestamp still expires messages in the topics with shorter retention.
+        // If topics have different retention periods, propose the deletion (trim) command even when no log entry can be
+        // deleted. The command's timestamp still expires messages in the topics with shorter retention.
         boolean floorsMove = ageIsDue
                 && topics.retentions(now)
                         .filter(range -> !range.shortest().equals(range.longest()))
@@ -340,7 +344,7 @@ public final class LogRetention implements WriteGate {
     private long bySize(RaftStatus status, double share, long logBytesMax) {
         long segmentBytes = config.segmentBytes();
         if (status.logBytes() <= segmentBytes) {
-            return 0; // The active segment is never deleted, so a trim would free nothing.
+            return 0; // The log has only one segment, which cannot be deleted.
         }
         double down =
                 share >= config.trimHardShare() ? config.trimHardShare() - MARGIN_HARD : config.trimShare() - MARGIN;

@@ -111,7 +111,7 @@ public record PreTrimPendingCopier(
          */
         private long clearUpTo;
 
-        // The following fields describe the entry that is being read.
+        // The following fields describe the log entry whose messages are currently being added to the command.
         private long readingIndex;
         private @Nullable PendingMessageBatch reading;
         private Optional<StorePendingBatch> compact = Optional.empty();
@@ -127,9 +127,9 @@ public record PreTrimPendingCopier(
         /** Adds the message to the copy command that is being built. Returns false if the command is full. */
         boolean add(PendingMessage message) {
             boolean sameEntry = message.logIndex() == readingIndex;
-            // Never split a producer batch across copy commands. A command copies either the whole batch or its single
-            // messages, whichever is smaller. For each piece, single messages could look smaller, although their total
-            // exceeds the batch.
+            // Never split a producer's batch across two commands, even if this command is full. A command copies either
+            // the whole batch or its individual messages, whichever is smaller. After a split, each command could
+            // choose individual messages, although together they are larger than the batch.
             if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compact.isPresent())) {
                 clearUpTo = message.logIndex() - 1;
                 return false;

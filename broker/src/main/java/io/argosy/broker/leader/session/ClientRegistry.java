@@ -177,8 +177,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         volatile boolean unreported = true;
 
         /**
-         * The client's last activity time when its full details were last reported to the leader. Once it has been
-         * active for long enough after that, the details are reported again.
+         * The time of the client's last activity, as of the last full report about this client to the leader. A new
+         * full report is sent once the client has been active for long enough after that time.
          */
         volatile long reportedSeenNanos;
 
@@ -345,8 +345,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Replaces the client's list of subscribed or published topics. Lists are reference-counted, and the caller's
-     * reference to the new list passes to the client.
+     * Replaces the client's list of subscribed or published topics. Lists are reference-counted, and this method takes
+     * over the caller's reference to the new list.
      */
     private void setTopics(TrackedClient client, Optional<TopicList> list, boolean reads) {
         Optional<TopicList> unused = list;
@@ -463,9 +463,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /**
-     * Returns whether a live, authenticated client has this client ID. Some records of in-flight messages (leases) name
-     * only a client ID and no user, and this finds their owner. Those records were made before the user existed, or by
-     * a leader of an older version.
+     * Returns whether a live, authenticated client has this client ID. Used to find the holder of an in-flight message
+     * that is recorded with a client ID but no user. Such a record was made before the user existed, or by a leader of
+     * an older version.
      */
     private boolean isAliveWithUser(String clientId) {
         String key = withUser.get(clientId);
@@ -702,10 +702,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      */
     private boolean isResolved(String clientId, long nowNanos) {
         TrackedClient client = clients.get(clientId);
-        // A disconnect does not prove that the client is dead in two cases. First, it happened before this replica
-        // became leader: a leader change ends the streams that forward requests, while their clients stay alive.
-        // Second, the client was active well after it. "Well after" allows for other replicas reporting activity
-        // slightly late.
+        // Do not declare the client dead if it has reconnected, or in two other cases. First, if it disconnected before
+        // this replica became the leader: a leader change ends the streams that forward requests, although their
+        // clients stay alive. Second, if it was active after the disconnect. That check has a margin, because other
+        // replicas report activity slightly late.
         if (client == null
                 || !client.connections.isEmpty()
                 || client.seenNanos - client.disconnectedNanos > REPORTED_LATE_NANOS
@@ -756,8 +756,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             client.gone = false;
             client.goneFromHere = false;
         }
-        // If the report has no type for the client, it only says that the client was active, and the details are
-        // unchanged.
+        // A report without the client's type only says that the client was active. In that case, keep the details that
+        // are already known.
         if (sighting.getClientType() != ClientKind.UNSPECIFIED.number() && clients.get(key) == client) {
             client.type = ClientKind.ofNumber(sighting.getClientType()).orElse(ClientKind.UNSPECIFIED);
             client.group = sighting.getGroup();

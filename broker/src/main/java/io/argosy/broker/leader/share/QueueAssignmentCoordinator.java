@@ -47,10 +47,10 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     private static final long ANSWER_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
 
     /**
-     * Access to the replicated consumer groups.
+     * Lists and creates the consumer groups in the replicated state.
      *
-     * @param hasAllSharers whether earlier leaders are known to have logged each consumer group before they assigned
-     *     queues to it; depends on the feature level
+     * @param hasAllSharers whether every consumer group to which an earlier leader assigned queues is guaranteed to be
+     *     in the replicated state; depends on the cluster's feature level
      */
     public record ConsumerGroupAccess(
             Supplier<List<String>> names, BooleanSupplier hasAllSharers, GroupCreator creation) {}

@@ -48,8 +48,8 @@ final class QueueRebalancer {
         /** The queues that the member reported in its last request. */
         private BitSet reported = new BitSet();
         /**
-         * The queues that the member may be reading, including those granted since its last request and those not yet
-         * released.
+         * The queues that the member may be reading. They include queues that were assigned to it since its last
+         * request, and queues that it was told to release but still holds.
          */
         private BitSet reads = new BitSet();
 
