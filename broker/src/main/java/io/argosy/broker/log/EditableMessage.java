@@ -46,7 +46,7 @@ public final class EditableMessage {
         return message.getSystemProperties().getMessageGroup();
     }
 
-    /** Returns the topic under the name that the producer used. */
+    /** Returns the topic name as the producer wrote it in the message. */
     public String topic() {
         return message.getTopic().getName();
     }
@@ -66,7 +66,7 @@ public final class EditableMessage {
         return message.getUserPropertiesOrDefault(name, defaultValue);
     }
 
-    /** Returns a property that only remoting clients see, or an empty string. */
+    /** Returns a property that only clients of RocketMQ's older TCP protocol (remoting) see, or an empty string. */
     public String remotingProperty(String name) {
         return RemotingMessageProperties.property(message.build(), name).orElse("");
     }

@@ -21,13 +21,18 @@ public final class RemotingMessageProperties {
 
     private RemotingMessageProperties() {}
 
-    /** Returns the message's remoting-only attributes, or an empty instance if it has none. */
+    /**
+     * Returns the message's attributes that exist only in RocketMQ's older TCP protocol (remoting), or an empty
+     * instance if it has none.
+     */
     public static ClassicPart of(Message message) {
         List<ByteString> parts = message.getUnknownFields().getField(FIELD).getLengthDelimitedList();
         try {
             return parts.isEmpty() ? ClassicPart.getDefaultInstance() : ClassicPart.parseFrom(parts.get(0));
         } catch (InvalidProtocolBufferException e) {
-            return ClassicPart.getDefaultInstance(); // A gRPC client may use this field number for something else.
+            // The field does not hold remoting attributes. A gRPC client may have used the same protobuf field number
+            // for something else.
+            return ClassicPart.getDefaultInstance();
         }
     }
 

@@ -71,8 +71,8 @@ public final class BrokerMetrics {
             List.of(Code.TOO_MANY_REQUESTS, Code.HA_NOT_AVAILABLE, Code.INTERNAL_ERROR);
 
     /**
-     * The gauges that are added to the admin API's description of a replica. Alert rules use them, and the description
-     * would otherwise lack their values.
+     * The names of the gauges whose values the admin API adds to its description of a replica. Alert rules use these
+     * values, and no other field of the description has them.
      */
     private static final Set<String> ALERT_GAUGES = Set.of(
             "argosy.client.connections",

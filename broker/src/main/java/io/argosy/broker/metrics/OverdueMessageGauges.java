@@ -7,21 +7,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Computes the gauges for overdue delayed messages and for parked transactions (open transactions that have used up
- * their status checks). It scans the state store, so it runs only during a scrape. Each scan starts near the first row
- * that the previous scan found, to avoid iterating over deleted rows.
+ * Computes two gauges: overdue delayed messages, and parked transactions. A transaction is parked if it is still open
+ * and the broker has stopped asking its producer for the outcome. Both gauges scan the state store, so they are
+ * computed only during a scrape. Each scan starts near the first row that the previous scan found, to avoid iterating
+ * over deleted rows.
  */
 final class OverdueMessageGauges {
 
     /**
-     * The maximum number of parked transactions (open, with no status checks left) to count. Counting more would make a
-     * scrape too slow.
+     * The maximum number of parked transactions to count, because counting more would make a scrape too slow. A
+     * transaction is parked if it is still open and the broker has stopped asking its producer for the outcome.
      */
     static final int PARKED_MAX = 10_000;
 
     /**
-     * Each scan of the state store starts this long before the time at which the previous scan found its first message.
-     * The margin allows for clock skew, which can make a new message due earlier than that.
+     * A scan of the state store starts at the time of the earliest message that the previous scan found, minus this
+     * margin. The margin is needed because clock skew can give a new message an even earlier time.
      */
     private static final long CLOCK_SKEW_MILLIS = 60_000;
 
@@ -46,7 +47,9 @@ final class OverdueMessageGauges {
         return Math.max(0, nowMillis - nextMillis) / 1e3;
     }
 
-    /** Counts the open transactions that are old enough to have used up all their status checks. */
+    /**
+     * Counts the open transactions that are so old that the broker has stopped asking their producers for the outcome.
+     */
     synchronized int parked() {
         AtomicInteger parked = new AtomicInteger();
         if (waiting.totals().messages() > 0) {

@@ -28,9 +28,11 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Proposes the promotion of a restored broker group: checks that it is possible, seals the backup for a take-over, and
- * chooses the last entry and the commands that follow it. {@link RestoreAgreement} spreads the proposal. Every step can
- * be repeated.
+ * Proposes the promotion of a broker group that is being restored from a backup. A promotion ends the restore, so that
+ * the replicas can start as ordinary brokers. This class first checks that a promotion is possible. If the restored
+ * group takes over from the original one, it then seals the backup against further writes by the original. Finally, it
+ * chooses the last log entry to restore and the commands to append after it. {@link RestoreAgreement} spreads the
+ * proposal to the other replicas. Every step can be repeated.
  *
  * @param writesBackup whether {@code backup.url} is set, so that the promoted group can continue the backup
  */
@@ -46,21 +48,26 @@ record Promoter(
         RandomGenerator random) {
 
     /**
-     * The distance from the highest term in the backup to the first term of the new group. The original group may have
-     * held elections that the backup does not show, and the receipt handles of those terms must be older.
+     * The first Raft term of a restored broker group is this much higher than the highest term in the backup. The
+     * original group may have reached higher terms than the backup shows. Receipt handles contain the term, and all
+     * handles of the original group must count as older than the new ones.
      */
     private static final long TERM_DISTANCE = 1 << 16;
 
     /**
-     * The bounds of the number of log indexes that tickets skip. It is random, so that two restores of one backup do not
-     * issue the same tickets. A ticket in a RocketMQ offset message ID has 42 bits for the index, which allows for about
-     * 900 successive restores.
+     * The bounds of a random shift that is applied to tickets after a restore. A ticket identifies a delayed or
+     * transactional message by its log index, and the shift is added to that index. It is random so that two restores
+     * of one backup do not issue the same tickets. RocketMQ's message IDs have 42 bits for the index, which allows for
+     * about 900 successive restores.
      */
     private static final long TICKET_SHIFT_MIN = 1L << 30;
 
     private static final long TICKET_SHIFT_MAX = 1L << 33;
 
-    /** Returns the promotion that this replica has accepted, which is an earlier one if the request is a retry. */
+    /**
+     * Proposes to end the restore (a promotion). Returns the promotion that this replica has accepted, which is an
+     * earlier one if the request is a retry.
+     */
     Promotion promote(boolean takeOver) throws PromotionRejectedException, IOException {
         Membership membership =
                 file.membership().orElseThrow(() -> new PromotionRejectedException(agreement.waitingFor()));
@@ -70,7 +77,8 @@ record Promoter(
             requireMajority(membership, responses);
             requireReplayed(replayer.progress(), takeOver);
             ByteString replaced = takeOver ? seal(membership.groupUuid()) : ByteString.EMPTY;
-            // The others pause before this replica reads the end of the backup, so none of them is past that end.
+            // Pause the replay on the other replicas before reading the end of the backup here. No replica can then
+            // have replayed beyond that end.
             var unused = peers.ask(true);
             try {
                 Progress progress = replayer.catchUp();
@@ -112,8 +120,9 @@ record Promoter(
     }
 
     /**
-     * Rejects a promotion before the replay has reached its end. The exception is a copy of a standby that cannot read
-     * the backup, because an outage of the store must not prevent a fail-over.
+     * Rejects the promotion if the replay of the backup has not reached its end. There is one exception, so that an
+     * outage of the object store cannot prevent a failover. A standby cluster that cannot read the backup may be
+     * promoted as an independent copy, with the entries that it has.
      */
     private void requireReplayed(Progress progress, boolean takeOver) throws PromotionRejectedException {
         boolean failed = progress.state() == RestoreState.RESTORE_STATE_FAILED;
@@ -130,7 +139,8 @@ record Promoter(
     }
 
     /**
-     * Seals the current timeline, which stops the original group at its next write to the backup.
+     * Seals the backup's current timeline (the log history that is being written). The original broker group stops at
+     * its next write to the backup.
      *
      * @return the UUID of the original group
      */
@@ -156,7 +166,10 @@ record Promoter(
         return DescribeClusterService.bytes(sealed.owner().groupUuid());
     }
 
-    /** Returns the timeline that the original group writes or last wrote. It may be newer than the restored one. */
+    /**
+     * Returns the backup timeline (log history) that the original broker group writes or last wrote. It may be newer
+     * than the timeline that is being restored.
+     */
     private Timeline currentTimeline() throws IOException {
         Optional<Timeline> restored =
                 archive.open().timeline(UUID.fromString(file.record().getTimeline()));
@@ -172,7 +185,8 @@ record Promoter(
         String timeline = file.record().getTimeline();
         LogPosition end = progress.position().orElseThrow();
         if (progress.state() == RestoreState.RESTORE_STATE_FAILED) {
-            // Ask again, because a replica may have finished one more chunk after it was told to pause.
+            // Ask the other replicas for their positions again. A replica may have replayed one more chunk of the
+            // backup after it was told to pause.
             for (SyncStandbyResponse other : agreement.members(peers.ask(true))) {
                 if (other.getRecord().getTimeline().equals(timeline)
                         && other.getInfo().getReplayedIndex() > end.index()) {
@@ -207,7 +221,8 @@ record Promoter(
                 highestTerm = Math.max(highestTerm, each.head().last().term());
             }
         } catch (IOException e) {
-            // A retry does not repair a damaged object, and the seal has already fenced the original group.
+            // A damaged backup object only causes a warning. Retrying would not repair it, and in a take-over the
+            // original broker group has already been stopped.
             if (!(e instanceof ArchiveException) && (takeOver || config.to().isPresent())) {
                 throw e;
             }
@@ -226,7 +241,10 @@ record Promoter(
                 .setWarning(warning);
     }
 
-    /** Returns the command that installs the newest users and permissions, so that a revoked user stays revoked. */
+    /**
+     * Returns the command that installs the newest users and permissions from the backup. A user who was revoked after
+     * the restored point in time thus stays revoked.
+     */
     private static Command asCopy(ByteBuffer archived, long nowMillis) {
         ReplaceClusterSettings newest = ReplaceClusterSettings.decode(archived);
         return new ReplaceClusterSettings(nowMillis, ReplaceClusterSettings.COPY, newest.version(), newest.content());

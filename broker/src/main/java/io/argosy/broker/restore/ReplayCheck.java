@@ -19,8 +19,8 @@ import java.util.TreeSet;
 import java.util.function.LongConsumer;
 
 /**
- * Checks that a backup can be replayed: applies the entries between its two newest checkpoints to the older one, and
- * compares the result with the newer one.
+ * Checks that a backup can be replayed. A checkpoint is a copy of the broker's state. The check loads the backup's
+ * second newest checkpoint, applies the log entries up to the newest one, and compares the two states.
  *
  * @param differences the queue ends, consumer progress and pending messages that differ; empty if the check has passed
  */

@@ -41,13 +41,16 @@ public final class RestoringReplica implements Closeable {
     private static final Duration POLL = Duration.ofMillis(250);
     private static final Duration RETRY = Duration.ofSeconds(2);
 
-    /** How long the replay pauses for a promotion that another replica prepares. */
+    /**
+     * How long this replica pauses its replay of the backup when another replica asks it to. That replica is preparing
+     * to end the restore (a promotion).
+     */
     private static final Duration PAUSE = Duration.ofSeconds(30);
 
     private static final int READ_AHEAD_THREADS = 3;
 
     /**
-     * What a restore needs.
+     * The settings and components that a restore from a backup needs.
      *
      * @param writesBackup whether {@code backup.url} is set
      * @param stateBytes the native memory of the state store
@@ -125,7 +128,7 @@ public final class RestoringReplica implements Closeable {
     }
 
     private interface Step {
-        /** Returns the time until the next step. */
+        /** Runs one step of a background task, and returns how long to wait before the next step. */
         Duration run() throws IOException;
     }
 
@@ -158,10 +161,11 @@ public final class RestoringReplica implements Closeable {
 
     private Duration poll() throws IOException {
         dependencies.reloadCredentials.run();
-        // The others stay paused for as long as a promotion at this replica takes.
+        // While this replica is preparing to end the restore, each poll asks the other replicas to keep their replay
+        // paused.
         var responses = peers.ask(replayer.isHeld());
         synchronized (agreement) {
-            // Nothing may be written once the data directory has been released.
+            // Do not write to the data directory after close(), because the broker may be using it by then.
             if (closed.getCount() > 0) {
                 agreement.update(responses);
             }
@@ -185,9 +189,10 @@ public final class RestoringReplica implements Closeable {
     }
 
     /**
-     * Promotes the broker group. Returns once this replica has accepted the promotion, which then completes by itself.
+     * Promotes the broker group: ends the restore, so that its replicas start as ordinary brokers. Returns once this
+     * replica has accepted the promotion. The remaining steps run in the background.
      *
-     * @param takeOver whether to fence the original group and continue its backup
+     * @param takeOver whether to stop the original broker group and continue its backup
      * @throws IOException if the backup or the data directory is inaccessible; the call can be repeated
      */
     public Promotion promote(boolean takeOver) throws PromotionRejectedException, IOException {

@@ -31,8 +31,8 @@ final class DelayedDeliveryPacer {
     static final long IDLE_MILLIS = 50;
 
     /**
-     * The bytes added to each message's size when it is counted as in flight. This bounds the number of small messages
-     * in flight.
+     * A fixed overhead that is added to each delayed message's size when the bytes being replicated are counted. With
+     * it, the byte limit also bounds the number of small messages.
      */
     static final int MESSAGE_OVERHEAD_BYTES = 256;
 
@@ -101,8 +101,8 @@ final class DelayedDeliveryPacer {
     }
 
     /**
-     * Returns the given remaining time, or 0 if it is negative or above {@code millisMax}. It can be above only if the
-     * wall clock was set back.
+     * Returns the remaining time {@code millis}, or 0 if that is negative or above {@code millisMax}. A time above the
+     * maximum means that the wall clock was set back.
      */
     private static long remaining(long millis, long millisMax) {
         return millis > 0 && millis <= millisMax ? millis : 0;

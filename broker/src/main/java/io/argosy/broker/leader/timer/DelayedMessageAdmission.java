@@ -53,7 +53,7 @@ public record DelayedMessageAdmission(
         return features.isOn(Feature.BATCH_VERSION_2);
     }
 
-    /** Returns whether all replicas identify a client by its user as well as its client ID. */
+    /** Returns whether all replicas identify a client by its user name together with its client ID. */
     public boolean knowsUsers() {
         return features.isOn(Feature.USERS_OF_CLIENTS);
     }
@@ -69,7 +69,7 @@ public record DelayedMessageAdmission(
                 || !clockIsCompared.getAsBoolean();
     }
 
-    /** Returns an error if the broker currently rejects all delayed and half messages. */
+    /** Returns an error if the broker currently rejects all delayed and transactional messages. */
     Optional<BrokerError> closed() {
         Optional<String> lacks = features.whyDisabled(Feature.DELAY);
         if (lacks.isPresent()) {

@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves delayed messages into their queues when they are due, while this replica is the leader. The log entry that
- * enqueues (releases) them lists their IDs, so it has no effect if an earlier leader has already done so. Runs on its
- * own thread, which reads the state store and the log.
+ * Moves delayed messages into their queues when they are due, while this replica is the leader. The log entry for such
+ * a move lists the IDs of the messages. A message that an earlier leader has already moved is therefore not moved
+ * twice. Runs on its own thread, which reads the state store and the log.
  */
 public final class DelayedMessageScheduler implements AutoCloseable {
 
@@ -76,13 +76,15 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      * enqueued, being enqueued or unreadable.
      */
     private DueTicket scanStart = BEGINNING;
-    /** The earliest due message that a scan skipped because the log entry with its body is unreadable. */
+    /**
+     * The earliest due message that could not be delivered, because the log entry that holds its body is unreadable.
+     */
     private Optional<DueTicket> firstUnread = Optional.empty();
 
     private boolean goesBack;
     /**
-     * Whether a proposal to enqueue due messages has failed since the last scan for them. If so, the next scan waits
-     * for the retry timer.
+     * Whether the last attempt to move due messages into their queues has failed. If so, the next scan for due messages
+     * waits for the retry timer.
      */
     private boolean rejected;
 
@@ -248,8 +250,8 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             } catch (StoreClosedException e) {
                 throw e;
             } catch (RuntimeException e) {
-                // Skip this message, whatever the failure. The earlier messages of this loop are already marked as in
-                // flight, so they must still be proposed.
+                // Skip this message instead of throwing. The messages that this loop has already collected are marked
+                // as in flight, and would never be delivered if the loop were aborted.
                 if (firstUnread.isEmpty()) {
                     log.warn("delayed messages are overdue, retrying reason={}", e.toString());
                 }

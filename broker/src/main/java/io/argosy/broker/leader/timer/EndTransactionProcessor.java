@@ -44,7 +44,8 @@ public record EndTransactionProcessor(TransactionResolver ends, TopicAccessCheck
                     ErrorCode.BAD_REQUEST,
                     "a request must contain either ends or runs, and each run must contain tickets");
         }
-        // The atomic counter makes all results visible to the thread that stores the last one.
+        // The results may be stored by different threads. Each thread then updates an atomic counter, so the last
+        // thread sees all results.
         EndResult[] results = new EndResult[(int) count];
         AtomicInteger open = new AtomicInteger(results.length);
         ObjIntConsumer<EndResult> collect = (ended, number) -> {

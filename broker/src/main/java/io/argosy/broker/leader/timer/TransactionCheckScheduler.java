@@ -38,8 +38,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Schedules status checks, which ask a producer whether an open transaction should be committed or rolled back. The
  * first check is due after 6 s, or later if the message requests that ({@link TransactionCheckImmunity}). Each further
- * check is due 30 s after the previous one. Replicas poll the leader for checks on behalf of their producers and report
- * which ones they delivered; only delivered checks count. The counts are not replicated, so a new leader starts from
+ * check is due 30 s after the previous one.
+ *
+ * <p>Replicas poll the leader for checks on behalf of their producers, and report which ones they delivered. Only
+ * delivered checks count toward the limit per transaction. The counts are not replicated, so a new leader starts from
  * zero.
  */
 public final class TransactionCheckScheduler
@@ -133,8 +135,9 @@ public final class TransactionCheckScheduler
         }
         long nextMillis = progress.nextMillis();
         try {
-            // A message can request a later first status check. Read that time from the message itself, because it is
-            // tracked in memory only once a producer of the topic has connected.
+            // A producer can use a message property to postpone the first status check of its transaction. Read that
+            // property from the stored message. The in-memory tracker has it only after a producer of the topic has
+            // connected.
             nextMillis = Math.max(
                     nextMillis,
                     bodies.withBytes(half)
@@ -157,7 +160,8 @@ public final class TransactionCheckScheduler
                     + TransactionCheckImmunity.millisOf(
                             EditableMessage.parse(half.bytes().duplicate()));
         } catch (IOException e) {
-            return half.dueMillis() + FIRST_MILLIS; // The parse error is logged later, when the status check is built.
+            // Use the default delay. The parse error is logged later, when the transaction's status check is built.
+            return half.dueMillis() + FIRST_MILLIS;
         }
     }
 
@@ -193,8 +197,8 @@ public final class TransactionCheckScheduler
     }
 
     private void give(ClientReport report, List<ProducerQuestion> questions) {
-        // A replica of an older version does not report which producers it has, or which transaction status checks it
-        // has delivered. So send it the checks of all topics, every 30 s.
+        // A replica of an older version reports neither its producers' topics nor the transaction status checks that it
+        // has delivered. Such a replica gets the checks of all topics, every 30 s.
         Stream<TopicView> asked = report.getTellsAsked()
                 ? report.getProducerTopicsList().stream().flatMap(name -> topics.topic(name).stream())
                 : topics.all().stream();
@@ -228,7 +232,9 @@ public final class TransactionCheckScheduler
             }
             Optional<ProducerQuestion> question = whole.flatMap(this::statusCheck);
             if (question.isEmpty()) {
-                open.checkSent(half.ticket()); // Count the check, so that an unparsable message is not retried forever.
+                // Count this status check as sent, so that a transaction whose message cannot be parsed is not retried
+                // forever.
+                open.checkSent(half.ticket());
             }
             question.ifPresent(questions::add);
             bytes[0] += question.map(each -> each.getCommand().size()).orElse(0);

@@ -18,9 +18,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Tracks the number of status checks and the next check time of open transactions. It stores only the IDs (tickets) of
- * half messages, never their bodies. A topic is scanned only when one of its producers is connected, so a transaction
- * without a producer uses no memory. One thread modifies this object; any thread may call {@link #progress}.
+ * Tracks, for each open transaction, how often its producer was asked for the outcome (a status check) and when the
+ * next check is due. Only the IDs of the uncommitted messages are kept, never their bodies. A topic's transactions are
+ * loaded only while one of its producers is connected, so a transaction without a producer uses no memory. One thread
+ * modifies this object; any thread may call {@link #progress}.
  */
 final class TransactionCheckTracker {
 
@@ -34,7 +35,7 @@ final class TransactionCheckTracker {
      */
     static final int IMMUNE_MAX = 2000;
 
-    /** The time without a producer after which a topic's tracked transactions may be evicted to free memory. */
+    /** If a topic has had no connected producer for this long, its open transactions may be evicted from memory. */
     private static final long UNWANTED_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
     /** The number of status checks sent for a transaction, and the time of the next one. */
@@ -63,8 +64,8 @@ final class TransactionCheckTracker {
 
     private static final class Topic {
         /**
-         * The position up to which this topic's open transactions were loaded from the state store. If an open
-         * transaction before it is missing from memory, it has had its last status check.
+         * The position up to which this topic's open transactions were loaded from the state store. An earlier
+         * transaction that is still open, but no longer in memory, has used up all its status checks.
          */
         volatile DueTicket scannedTo = new DueTicket(0, 0);
 
@@ -142,9 +143,9 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Passes the transactions that are due for their first status check to the callback. The scan stops at a
-     * transaction whose user has no memory left for tracking it. That transaction's topic is then removed from
-     * {@code wanted}, so that the next scan can proceed to other topics.
+     * Passes the transactions that are due for their first status check to the callback. Each user has a memory limit
+     * for tracked transactions, and the scan stops at a transaction whose user has reached it. That transaction's topic
+     * is then removed from {@code wanted}, so that the next scan can proceed to other topics.
      *
      * @return false if the callback accepts no more transactions
      */
@@ -255,8 +256,8 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Makes a transaction's status check immediately available to other replicas. Called when the replica that polled
-     * for checks has no producer that may answer it.
+     * Makes a transaction's status check immediately available to other replicas. Called when the replica that asked
+     * for checks has no connected producer that is allowed to answer this one.
      */
     void leave(long ticket) {
         OpenTransaction open = byTicket.get(ticket);
@@ -267,8 +268,9 @@ final class TransactionCheckTracker {
     }
 
     /**
-     * Defers a transaction's status check until the given time. Meanwhile, the state store is still consulted at the
-     * usual check interval. The transaction will probably end much earlier, and can then be dropped from memory.
+     * Defers a transaction's status check until the given time. Until then, the tracker still tests at the usual check
+     * interval whether the transaction has ended. Most transactions end much earlier, and can then be dropped from
+     * memory.
      */
     void postpone(long ticket, long untilMillis) {
         OpenTransaction open = byTicket.get(ticket);

@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits and rolls back transactions at the leader. A commit enqueues the half message, and a rollback discards it.
- * The first resolution in the log wins: for some minutes, the same resolution can be retried and the opposite one is
- * rejected. Thread-safe.
+ * Commits and rolls back transactions at the leader. A commit appends the transaction's message to its queue, and a
+ * rollback discards the message. If both are requested, the first one in the log wins. For some minutes afterward, a
+ * retry of that request succeeds and the opposite request is rejected. Thread-safe.
  *
  * <p>Requests are proposed in batches, called rounds, because log entries are the main cost of ending a transaction. A
  * lone request starts a round immediately. While the maximum number of rounds is in flight, requests wait and then
@@ -54,7 +54,7 @@ public final class TransactionResolver {
     /** The result of a commit or rollback. */
     public enum EndResult {
         DONE,
-        /** The transaction has already ended with the opposite resolution. */
+        /** A commit was requested for a transaction that is already rolled back, or the reverse. */
         OPPOSITE,
         UNKNOWN_TRANSACTION,
         /** The transaction belongs to another broker group. */
@@ -210,8 +210,8 @@ public final class TransactionResolver {
     }
 
     /**
-     * A batch of commits and rollbacks whose log entries are proposed together. Another batch may take its place once
-     * all these entries have an outcome.
+     * A batch of commits and rollbacks whose log entries are proposed together. Only a limited number of batches may be
+     * in flight. A batch counts as in flight until all its entries have been applied or have failed.
      */
     private final class Round {
 
@@ -220,8 +220,8 @@ public final class TransactionResolver {
         private final long nowMillis = clock.millis();
         private final PendingMessageBodyReader reads = new PendingMessageBodyReader(bodies);
         /**
-         * The number of this batch's log entries that have no outcome yet. It is one higher until all entries are
-         * proposed, so that it cannot reach zero early.
+         * The number of this batch's log entries that are neither applied nor failed yet. The count includes an extra 1
+         * while entries are still being proposed, so that it cannot reach zero early.
          */
         private final AtomicInteger open = new AtomicInteger(1);
 
@@ -263,8 +263,9 @@ public final class TransactionResolver {
         }
 
         /**
-         * Reports a transaction as unknown, but only after a quorum has confirmed that this replica is still the
-         * leader. A deposed leader lacks the newest transactions, and the producer does not retry after this error.
+         * Responds with "unknown transaction", but only after a quorum has confirmed that this replica is still the
+         * leader. A deposed leader may lack the newest transactions. A wrong response would be final, because producers
+         * do not retry after this error.
          */
         private void answerOnceConfirmed(Decision decision) {
             open.incrementAndGet();

@@ -15,9 +15,10 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Determines the feature level that this replica advertises. It is the highest supported level, unless an operator has
- * capped it (a hold) to keep a rollback possible. The cap is stored in a file in the data directory, because storing it
- * in the log would itself need a higher feature level.
+ * Determines the feature level (comparable to Kafka's metadata version) that this replica advertises. Normally that is
+ * the highest level that the software supports. An operator can set a lower cap, called a hold, to keep a software
+ * rollback possible. The cap is stored in a file in the data directory, because storing it in the log would itself need
+ * a higher feature level.
  */
 public final class FeatureLevelHold {
 

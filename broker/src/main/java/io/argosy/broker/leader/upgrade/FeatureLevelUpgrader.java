@@ -74,8 +74,8 @@ public final class FeatureLevelUpgrader {
      */
     private final AtomicInteger joiningReplicas = new AtomicInteger();
     /**
-     * The feature level that is proposed but not yet committed, or 0. A replica that is being added must already
-     * support it.
+     * The higher feature level that this leader has proposed but that is not committed yet; 0 if there is none. A
+     * replica that joins the broker group meanwhile must already support this level.
      */
     private volatile int proposed;
 

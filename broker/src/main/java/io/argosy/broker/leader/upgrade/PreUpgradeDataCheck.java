@@ -55,7 +55,9 @@ public final class PreUpgradeDataCheck implements BooleanSupplier {
             }
             return true;
         } catch (TrimmedException | CorruptEntryException e) {
-            return true; // The first entries are trimmed or unreadable, so assume that the group is old.
+            // The first log entries are deleted or unreadable, so assume that the broker group had data before this
+            // process started.
+            return true;
         }
     }
 }

@@ -13,11 +13,11 @@ package io.argosy.broker.log.search;
 record IndexedLogRange(long from, long to, long firstMillis, long lastMillis, long logBytes, FilterLocation place) {
 
     /**
-     * The location of a Bloom filter in an index file.
+     * The location of a Bloom filter in a file of the search index.
      *
      * @param file the number in the file's name
-     * @param position the byte position of the filter, which is followed by the commit times of the log entries that it
-     *     covers
+     * @param position the byte position of the filter. In the file, the filter is followed by the commit times of the
+     *     log entries that it covers
      * @param keysByTopic whether the filter has the old format, in which the hash of a message key depends on the topic
      */
     record FilterLocation(long file, long position, int filterBytes, int momentsBytes, int crc, boolean keysByTopic) {}

@@ -10,7 +10,10 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Scans the log range by range, skipping the ranges whose Bloom filter excludes a match. Not thread-safe. */
+/**
+ * Scans the log for a message search. Most ranges of the log have a Bloom filter, and a range is skipped if its filter
+ * rules out a match. Not thread-safe.
+ */
 final class IndexedLogScanner {
 
     /**
@@ -161,7 +164,7 @@ final class IndexedLogScanner {
     private static final class NewestMatches {
         final Deque<MessageLogOccurrence> held = new ArrayDeque<>();
         long bytes;
-        /** Whether older matches were evicted from the buffer. */
+        /** Whether older matching messages were dropped because this buffer was full. */
         boolean left;
 
         void add(MessageLogOccurrence next) {

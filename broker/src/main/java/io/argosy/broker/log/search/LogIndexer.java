@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Builds the Bloom filters of the message search index on its own low-priority thread.
  *
- * <p>While the log is written at a high rate, new entries are not in the page cache, and an indexer that read them from
- * disk would never catch up. The indexer then handles only the entries that Raft still has in memory, and fills the
- * gaps when the rate falls. Searches read the log directly where no filter exists.
+ * <p>While the log is written at a high rate, new entries are not in the page cache. An indexer that read them from
+ * disk would never catch up. The indexer then handles only the entries that Raft still has in memory, and returns to
+ * the skipped entries when the rate falls. Searches read the log directly where no filter exists.
  */
 public final class LogIndexer implements AutoCloseable {
 
@@ -69,8 +69,8 @@ public final class LogIndexer implements AutoCloseable {
     private long[] marks = new long[1 << 12];
     private int count;
     /**
-     * Whether the log range that is being indexed has an unreadable entry. The range then gets a Bloom filter that
-     * matches every search, because the entry may later be repaired from another replica.
+     * Whether the log range that is being indexed has an unreadable entry. Such a range gets a Bloom filter that
+     * matches every search. Searches then still find the entry if it is later repaired from another replica.
      */
     private boolean corrupt;
 
@@ -299,8 +299,8 @@ public final class LogIndexer implements AutoCloseable {
                 corrupt ? BloomFilter.all() : BloomFilter.of(marks, distinct),
                 moments.encode(from, to));
         if (skippedTo == 0) {
-            // Drop the commit times from memory, unless the indexer has skipped entries because of a high write rate.
-            // It needs their times when it returns to them.
+            // The commit times of these log entries are on disk now, so drop them from memory. Do not drop any while
+            // earlier entries are unindexed because of a high write rate: their times are still needed.
             moments.forget(to);
         }
         begin(to + 1);

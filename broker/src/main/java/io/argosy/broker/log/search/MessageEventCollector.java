@@ -41,8 +41,8 @@ final class MessageEventCollector {
     private static final int EVENTS_MAX = 2000;
 
     /**
-     * A log entry's commit time is estimated from a later event, such as a delivery. The estimate is reported only if
-     * it is at most this long after the entry's timestamp. Otherwise it is too imprecise.
+     * The commit time of a log entry is estimated from a later event, such as a delivery. An estimate more than this
+     * long after the entry's own timestamp is too imprecise, and is not reported.
      */
     private static final long PROOF_MILLIS_MAX = 1000;
 
@@ -52,7 +52,10 @@ final class MessageEventCollector {
 
     private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
 
-    /** Identifies one consumer group's processing of one copy of the message, which may be in several queues. */
+    /**
+     * A consumer group and one queue position of the message. A message can have several positions, for example if it
+     * was copied to a dead-letter queue.
+     */
     record GroupPosition(String group, QueuePosition place) {}
 
     private final MessageSearch messages;
@@ -61,16 +64,16 @@ final class MessageEventCollector {
     private final Set<QueuePosition> places = new HashSet<>();
     private final Map<QueuePosition, String> targetGroups = new HashMap<>();
     /**
-     * The log entries that stored the message as a delayed or uncommitted transactional message, keyed by the ID under
-     * which it waited.
+     * The log entries that stored the message as a delayed or uncommitted transactional message. The key is the
+     * internal ID that the broker gave the message when it stored that entry.
      */
     private final Map<Long, MessageLogOccurrence> waiting = new HashMap<>();
 
     private final Map<GroupPosition, Lease> leases = new HashMap<>();
 
     /**
-     * For each consumer group and copy of the message, the index of the last log entry in which an operator changed
-     * that consumer group's offset.
+     * The index of the last log entry in which an operator changed a consumer group's offset. The key is the consumer
+     * group and the message's queue position.
      */
     private final Map<GroupPosition, Long> moves = new HashMap<>();
 
@@ -109,9 +112,9 @@ final class MessageEventCollector {
     }
 
     /**
-     * Estimates when the event's log entry was committed. The commit happened before this replica applied the entry,
-     * and before the message was delivered, so the earlier of those times is used. A time long after the entry's
-     * timestamp is ignored, because a replica that was down may have applied the entry minutes late.
+     * Estimates when the event's log entry was committed. Two times are known to be after the commit: when this replica
+     * applied the entry, and when the message was delivered. The earlier one is the estimate. It is ignored if it is
+     * long after the entry's timestamp, because a replica that was down may have applied the entry minutes late.
      */
     private Event withCommitTime(Event event) {
         LongStream taken = events.stream()
@@ -159,7 +162,7 @@ final class MessageEventCollector {
         return targetGroups.getOrDefault(place, group).equals(group);
     }
 
-    // Pass 1: the entries that contain the message.
+    // Handles a log entry that contains the message. This is the first of two passes over the log.
 
     private boolean onOccurrence(MessageLogOccurrence occurrence) {
         boolean repeated = !events.isEmpty()
@@ -204,9 +207,9 @@ final class MessageEventCollector {
     }
 
     /**
-     * Returns whether a log entry failed to add the message to its queue, because the entry's precondition no longer
-     * held when it was applied. Returns false if this cannot be determined because the message may have been deleted
-     * since.
+     * Returns whether a log entry failed to add the message to its queue. That happens if the entry had a precondition
+     * that no longer held when it was applied. Also returns false if the answer is unknown because the message may have
+     * been deleted since.
      */
     private boolean wasRejected(int topicId, int queueId, long logIndex, int ordinal) {
         QueueIndex queues = messages.stored().queues();
@@ -292,7 +295,8 @@ final class MessageEventCollector {
         return StandardCharsets.UTF_8.decode(bytes.slice(position, length)).toString();
     }
 
-    // Pass 2: consumption events, recalls and rollbacks.
+    // Records any delivery, acknowledgement, recall or rollback of the message in this log entry. This is the second of
+    // two passes over the log.
 
     private void onEntry(LogEntry entry) {
         if (entry.type() != EntryType.COMMAND) {
@@ -380,8 +384,9 @@ final class MessageEventCollector {
      * the message.
      */
     private void passedOver(LogEntry entry, GroupPosition reader) {
-        // In a FIFO queue, skipping ahead is logged as two steps: back to the oldest in-flight message, and then
-        // forward. The step back is internal, so hide it from the message's history.
+        // When an operator moves a consumer group forward in a FIFO queue, the log entry has two steps. It first resets
+        // the offset back to the oldest in-flight message, and then moves it forward. The first step is internal, so
+        // hide it from the message's history.
         events.removeIf(event -> event.logIndex() == entry.index()
                 && event.what() == EventType.WENT_BACK
                 && reader.equals(readerOf(event)));
@@ -422,7 +427,7 @@ final class MessageEventCollector {
         if (same
                 && (before.visibleAtMillis() == lease.visibleAtMillis()
                         || lease.clientId().isEmpty())) {
-            return; // The entry only confirms a delivery, or hides the message from consumers while it is moved.
+            return; // Not an event: the entry only confirms a delivery, or hides a message during a move.
         }
         EventType type =
                 lease.clientId().isEmpty() || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())

@@ -70,9 +70,9 @@ public record MessageHistoryExplainer(
     }
 
     /**
-     * Marks each failed delivery that was the message's last attempt in its consumer group. The log records a last
-     * attempt like any other failure. It is recognized because the message then moved, or is about to move, to the
-     * dead-letter queue.
+     * Marks each failed delivery that was the message's last attempt in its consumer group. The log does not
+     * distinguish a last attempt from other failures. A failure counts as the last if the message then moved, or is
+     * about to move, to the dead-letter queue.
      */
     private static List<Event> withLastAttempts(List<Event> events, List<GroupStatus> fates) {
         Set<GroupPosition> givenUp = new HashSet<>();
@@ -95,7 +95,7 @@ public record MessageHistoryExplainer(
     private GroupStatus fate(String group, QueuePosition position, List<Event> events, ByteBuffer message) {
         Optional<QueueProgress> known =
                 progress.copyOf(new GroupQueueKey(group, position.topicId(), position.queueId()));
-        // Ignore a lease whose delivery never reached a consumer.
+        // Ignore the message's lease (its in-flight record) if the message never reached a consumer.
         Optional<Lease> lease =
                 known.flatMap(queue -> queue.lease(position.offset())).filter(Lease::wasDelivered);
         List<String> unwanted = unwantedBy(group, position, message);

@@ -164,7 +164,7 @@ public final class MessageSearch {
             SearchPosition begin = inLog ? later(from, border) : earlier(from, border);
             SearchPosition end = inLog ? later(to, border) : earlier(to, border);
             if (begin.equals(end) || (!inLog && first == 1)) {
-                continue; // If the log was never trimmed, no pending message is older than the log.
+                continue; // Skip the state store: the log was never trimmed, so it has all messages.
             }
             Optional<SearchPosition> rest = inLog
                     ? search.messages(messages, matcher, begin, end, noting)
@@ -184,7 +184,10 @@ public final class MessageSearch {
         return one.compareTo(other) <= 0 ? one : other;
     }
 
-    /** Returns the earliest log index that can contain the message, judging by the creation time in its ID. */
+    /**
+     * Returns the earliest log index that can contain the message with this ID. The index is estimated from the
+     * creation time that the ID encodes.
+     */
     long earliestIndex(String id) {
         return id.matches("01[0-9A-F]{32}")
                 ? Math.min(
@@ -222,9 +225,9 @@ public final class MessageSearch {
     }
 
     /**
-     * Converts a message found in the log to a search result. Returns empty if that copy is obsolete. A copy is
-     * obsolete if it was deleted or dropped as a duplicate. The stored copy of a delayed or transactional message is
-     * also obsolete once the message has stopped waiting.
+     * Converts a message found in the log to a search result. Returns empty if the message was deleted, or was dropped
+     * as a duplicate. A delayed or transactional message is first stored in a log entry where it waits. For that entry,
+     * the result is also empty once the message has been enqueued or canceled.
      */
     private Optional<MessageSearchHit> present(MessageLogOccurrence occurrence) {
         if (occurrence.until().isPresent()) {

@@ -66,7 +66,10 @@ final class SearchIndexFiles implements AutoCloseable {
     private final NavigableMap<Long, IndexedLogRange> parts = new ConcurrentSkipListMap<>();
     private volatile long removals;
     private long newest;
-    /** Whether the next write starts a new file, so that nothing is appended after a possibly corrupt tail. */
+    /**
+     * Whether the next Bloom filter is written to a new file. This avoids appending to an existing file whose end may
+     * be corrupt.
+     */
     private boolean fresh = true;
 
     private SearchIndexFiles(Path folder) {
@@ -187,7 +190,7 @@ final class SearchIndexFiles implements AutoCloseable {
                 .putInt(location.crc());
         head.putInt(crc(head.slice(0, HEAD_CRC_AT))).flip();
         write(file.channel, data, location.position());
-        // Write the header last, because it marks the data as present.
+        // Write the header last, because a valid header tells readers that the Bloom filter after it is complete.
         write(file.channel, head, at);
         keep(
                 file,

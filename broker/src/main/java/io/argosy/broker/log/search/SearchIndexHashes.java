@@ -35,8 +35,8 @@ final class SearchIndexHashes {
     private static final int BLOCK_BITS = 8;
 
     /**
-     * A change of a consumer group's progress is indexed under one hash per 256 offsets that it covers. If it would
-     * need more hashes than this, it gets a single hash for the whole queue.
+     * A log entry that delivers or acknowledges a range of offsets is indexed under one hash per 256 offsets. If the
+     * range needs more hashes than this, the entry is indexed under a single hash for the whole queue instead.
      */
     private static final int BLOCKS_MAX = 64;
 
@@ -51,8 +51,8 @@ final class SearchIndexHashes {
     private SearchIndexHashes() {}
 
     /**
-     * Returns the hashes under which the message with this ID may be indexed: its own if it was sent alone, or that of
-     * its batch.
+     * Returns the hashes to look up in the search index for a message ID. A message that was sent alone is indexed
+     * under the hash of its ID. A message that was sent in a batch is indexed under a hash for the whole batch.
      */
     static Set<Long> ofId(String messageId) {
         long alone = BytesHash.hash(messageId, ID);

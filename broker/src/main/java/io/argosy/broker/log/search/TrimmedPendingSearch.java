@@ -52,14 +52,17 @@ record TrimmedPendingSearch(PendingMessageTable waiting) {
     }
 
     /**
-     * Returns the lowest ID that a delayed or transactional message stored after the log position can have. These IDs
-     * are ordered by log position.
+     * Returns the lowest possible ID of a delayed or transactional message that was stored after the given log
+     * position. These IDs increase with the log position.
      */
     private static long ticketAfter(SearchPosition position) {
         return PendingMessage.ticket(position.logIndex(), 0) + Math.min(position.ordinal() + 1, 1 << ORDINAL_BITS);
     }
 
-    /** Returns the lowest ID that a delayed or transactional message stored at or after the log position can have. */
+    /**
+     * Returns the lowest possible ID of a delayed or transactional message that was stored at or after the given log
+     * position.
+     */
     private static long ticketFrom(SearchPosition position) {
         return PendingMessage.ticket(position.logIndex(), 0) + Math.max(position.ordinal(), 0);
     }

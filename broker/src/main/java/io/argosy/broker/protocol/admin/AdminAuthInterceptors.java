@@ -36,13 +36,16 @@ final class AdminAuthInterceptors {
             Metadata.Key.of("argosy-passed-on-by-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     /**
-     * An internal gRPC trailer that names the resource to which access was denied. The interceptor that writes the
-     * audit event reads it and removes it from the response.
+     * An internal gRPC trailer that names the resource to which access was denied. The auditing interceptor copies this
+     * name into its audit event, and removes the trailer from the response.
      */
     private static final Metadata.Key<byte[]> REFUSED_AT =
             Metadata.Key.of("argosy-refused-at-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
-    /** The value of {@link ClientHeaders#TARGET_REPLICA} in a user's request; null if any replica may respond. */
+    /**
+     * The replica that a user's request is addressed to, from the header {@link ClientHeaders#TARGET_REPLICA}; null if
+     * any replica may respond.
+     */
     static final Context.Key<String> TARGET_REPLICA = Context.key("argosy-target-replica");
 
     private AdminAuthInterceptors() {}

@@ -111,7 +111,7 @@ final class AdminCall<A> {
         return said <= 0 || said > nowMillis + Duration.ofDays(1).toMillis() ? nowMillis : said;
     }
 
-    /** Returns whether destructive changes can be undone, which requires support by all replicas. */
+    /** Returns whether all replicas support undoing destructive changes, such as the deletion of a topic. */
     boolean canBeUndone() {
         return dependencies.state().features().isOn(Feature.UNDO);
     }
@@ -122,8 +122,8 @@ final class AdminCall<A> {
     }
 
     /**
-     * Runs the action unless the caller has addressed another replica of the broker group, and otherwise forwards the
-     * request to that replica.
+     * Runs the action on this replica, unless the request is addressed to another replica of the broker group. In that
+     * case, forwards the request there.
      */
     void onTargetReplica(Runnable action) {
         String wanted = AdminAuthInterceptors.TARGET_REPLICA.get();

@@ -63,8 +63,8 @@ record AdminCaller(
 
     /** Returns the permission that the caller lacks for the action, or empty if the action is allowed. */
     Optional<AccessPermission> lacks(Action action, Resource resource, String name) {
-        // This internal consumer group only tracks the re-publishing of another consumer group's dead-letter messages.
-        // Check the permissions for that other one instead.
+        // A name with this prefix is an internal consumer group, which resends the dead-letter messages of a real
+        // consumer group. Check the permissions on the real consumer group instead.
         String owner = resource == Resource.GROUP && name.startsWith(ResourceNames.REDRIVE_PREFIX)
                 ? name.substring(ResourceNames.REDRIVE_PREFIX.length())
                 : name;

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A gRPC interceptor that checks a user's permissions for an admin request. List requests need no permission: their
- * handlers ask {@link AdminCaller} about each item and return only those that the user may describe.
+ * A gRPC interceptor that checks a user's permissions for an admin request. List requests need no permission. Their
+ * handlers return only the items on which the user has the describe permission (see {@link AdminCaller}).
  */
 record AdminPermissionInterceptor(AdminRpcTable calls) implements ServerInterceptor {
 

@@ -102,7 +102,8 @@ final class AdminRpcTable {
         unaudited(AdminGrpc.getListTopicsMethod(), RequiredAccess.nothing(), topics::listTopics);
 
         UndeleteHandler deleted = new UndeleteHandler(parts, clock);
-        // Runs on the leader, because a follower may not have applied a deletion that was just acknowledged.
+        // The list of deleted resources is served by the leader, because a follower may not have applied the latest
+        // deletion yet.
         unaudited(AdminGrpc.getListDeletedMethod(), RequiredAccess.nothing(), atLeader(deleted::list));
         row(
                 AdminGrpc.getUndeleteTopicMethod(),
@@ -113,8 +114,8 @@ final class AdminRpcTable {
                         withinQuota(Resource.TOPIC, AdminRpcTable::restoredName, deleted::undeleteTopic)));
         row(
                 AdminGrpc.getUndeleteGroupMethod(),
-                // Restoring a deleted consumer group requires the subscribe permission, because it exposes the error
-                // texts that its consumers reported.
+                // Restoring a deleted consumer group requires the subscribe permission. The restore exposes the error
+                // texts that the group's consumers reported for failed messages.
                 toUndelete(Resource.GROUP, Action.SUBSCRIBE),
                 AuditRule.ofGroup("undelete group", UndeleteRequest::getDryRun),
                 atLeader(
@@ -211,8 +212,8 @@ final class AdminRpcTable {
                 letters::redriveToGroup);
         row(
                 AdminGrpc.getBuryMessageMethod(),
-                // Also requires the permission to read the topic, because the whole message becomes visible to all
-                // readers of the consumer group's dead-letter queue.
+                // Moving a message to the dead-letter queue also requires the permission to read its topic. The move
+                // makes the whole message visible to all readers of that queue.
                 RequiredAccess.rights(request ->
                         List.of(group(Action.MANAGE, request.getGroup()), topic(Action.SUBSCRIBE, request.getTopic()))),
                 AuditRule.ofGroup("make a dead letter"),
@@ -399,8 +400,8 @@ final class AdminRpcTable {
     }
 
     /**
-     * Returns the permissions needed to restore a resource. Permissions apply to names, so restoring under another name
-     * counts as reading the old resource and writing the new one.
+     * Returns the permissions needed to restore a deleted topic or consumer group. Permissions apply to names.
+     * Restoring under another name therefore needs read access to the old name and write access to the new one.
      *
      * @param toWrite the action that writes to this kind of resource
      */
@@ -437,12 +438,13 @@ final class AdminRpcTable {
     }
 
     /**
-     * Returns the permissions needed to act on a delayed message or a transaction, given its recall handle or
-     * transaction ID. A handle that is invalid or belongs to another broker group needs no permission, because the
-     * request is rejected anyway.
+     * Returns the permissions needed to act on a delayed message or a transaction. The handle is the delayed message's
+     * recall handle, or the transaction ID. A handle that is invalid or belongs to another broker group needs no
+     * permission, because the request is rejected anyway.
      *
-     * <p>If this replica does not know the handle's topic, it demands the permission to manage the cluster. The leader
-     * may know the topic, and would execute the forwarded request without another permission check.
+     * <p>If this replica does not know the handle's topic, the permission to manage the cluster is required. Requiring
+     * nothing would be unsafe: the leader may know the topic, and does not check the permissions of a forwarded request
+     * again.
      */
     private List<AccessPermission> ofHandle(String handle) {
         return RecallHandle.decode(handle)

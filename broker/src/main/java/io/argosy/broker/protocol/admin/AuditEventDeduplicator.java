@@ -6,9 +6,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets retries of a failed admin change, and the steps of a multi-step change, reuse one audit event. Otherwise a
- * command that retries until it succeeds would push all other events out of the bounded audit log. Any other change by
- * the same caller ends the reuse, so the audit log still shows all changes in order.
+ * Avoids duplicate audit events. All retries of a failed admin change share one event, as do all steps of a multi-step
+ * change. Otherwise a command that retries until it succeeds would push all other events out of the bounded audit log.
+ * An event is no longer shared once its caller makes a different change, so the audit log still shows all changes in
+ * order.
  */
 final class AuditEventDeduplicator {
 

@@ -86,7 +86,10 @@ final class AuditEventFormatter {
      */
     record AuditText(String action, String resource, String details, boolean optional) {
 
-        /** Returns a key that is equal for retries of a failed command and for all steps of a multi-step command. */
+        /**
+         * Returns a key that identifies the admin change, so that repeated requests can share one audit event. The key
+         * is the same for all retries of a command, and for all steps of a multi-step command.
+         */
         String changeKey() {
             return action + '\n' + resource + '\n' + (isMultiStep() ? "" : details);
         }

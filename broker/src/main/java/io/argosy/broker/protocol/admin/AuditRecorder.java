@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records audit events in the replicated audit log through the leader, copies them to the broker's log file, and serves
- * the request that lists them.
+ * Records audit events in the replicated audit log, by sending them to the leader. Also writes each event to the
+ * broker's log file, and serves the admin request that lists the events.
  */
 final class AuditRecorder {
 
@@ -44,8 +44,9 @@ final class AuditRecorder {
     private static final int KEPT_OF_A_USER = 1_000;
 
     /**
-     * The number of audit events retained in each category that has no per-user limit. Changes to users and permissions
-     * form one such category. Each kind of event from callers that are not users forms another.
+     * The number of audit events retained in each category that is not limited per user. One such category holds the
+     * changes to users and permissions. Callers without a user account, such as holders of the cluster secret, have one
+     * such category per kind of event.
      */
     private static final int KEPT = 10_000;
 
@@ -85,9 +86,9 @@ final class AuditRecorder {
     }
 
     /**
-     * Returns whether the audit log also records failed logins, denied requests and message reads. These events could
-     * push the records of admin changes out of the bounded audit log. They are therefore recorded only from the feature
-     * level at which each kind of event has its own limit.
+     * Returns whether the audit log also records failed logins, denied requests and message reads. This requires a
+     * feature level at which each kind of event has its own retention limit. With one shared limit, these events could
+     * push the admin changes out of the audit log.
      */
     boolean recordsAllKinds() {
         return dependencies.state().features().isOn(Feature.AUDIT_ROOMS);

@@ -28,8 +28,8 @@ import java.util.Optional;
 record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
 
     /**
-     * The maximum number of missing permissions in one response. These are permissions that clients needed but did not
-     * have. If there are more, the operator grants the listed ones and asks again.
+     * The maximum number of entries in the report of missing permissions, which lists what clients needed but did not
+     * have. To see further entries, the operator grants the listed permissions and asks again.
      */
     private static final int MISSING_MAX = 1000;
 

@@ -56,14 +56,15 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         AdminCaller operator = AdminCaller.current();
         Map<String, GroupSubscriptions> readings = parts.leading().clients().subscriptionsByGroup();
         SortedSet<String> all = new TreeSet<>(parts.state().progress().groups());
-        // Also list the consumer groups that have an invalid filter. If all their filters were rejected, they have no
-        // stored state yet.
+        // Also list the consumer groups whose consumers sent an invalid filter. Such a group may have no stored state
+        // yet, and would otherwise be missing.
         readings.forEach((name, reading) -> {
             if (reading.hasInvalidFilter()) {
                 all.add(name);
             }
         });
-        // Also list the consumer groups of remoting clients, because those that broadcast have no stored state.
+        // Also list the consumer groups of connected remoting (TCP protocol) clients. A group in broadcast mode has no
+        // stored state, and would otherwise be missing.
         all.addAll(parts.leading().remotingGroups().names());
         List<String> after = all.stream()
                 .filter(name -> name.compareTo(request.getAfter()) > 0)
@@ -112,7 +113,8 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
         List<RefusedFilter> rejected = new TopicAndGroupStatistics(parts).rejectedFilters(request.getName());
         RemotingGroupRegistry remoting = parts.leading().remotingGroups();
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
-        // A consumer group has no stored state if its members broadcast, or if all of its filters were rejected.
+        // A consumer group can exist without stored state: it may be in broadcast mode, where clients keep their own
+        // offsets, or all its filters may have been rejected.
         Optional<GroupView> found = parts.state()
                 .progress()
                 .group(request.getName())
@@ -315,9 +317,9 @@ record ConsumerGroupHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the consumer group's filters for the topic, for display. They normally come from the client registry. If
-     * it has none, the filters that remoting clients sent when they joined are used, because a new leader learns those
-     * sooner.
+     * Returns the consumer group's filters for the topic, for display. They normally come from the registry of
+     * connected clients. After a leader change, that registry may have none yet. The fallback is the filters that
+     * remoting (TCP protocol) clients sent when they joined the group, which a new leader learns sooner.
      */
     private Stream<GroupFilter> shownFilters(String group, String topic) {
         Set<MessageFilter> all = filters(group, topic);

@@ -104,7 +104,7 @@ record DelayedMessageHandler(AdminDependencies parts, InstantSource clock) {
     void count(CountTimersRequest request, AdminCall<CountTimersResponse> call) {
         long spanMillis = Math.max(1, request.getSpanMillis());
         int buckets = Math.max(1, Math.min(request.getBuckets(), BUCKETS_MAX));
-        long fromMillis = clock.millis() / spanMillis * spanMillis; // Align buckets, such as to whole hours.
+        long fromMillis = clock.millis() / spanMillis * spanMillis; // Round down, e.g. to a whole hour.
         long[] counts = new long[buckets];
         PendingMessageCounter waiting = new PendingMessageCounter(parts.state().pending(), LOOKUPS_MAX);
         PendingMessageCounter.Accuracy accuracy =

@@ -49,8 +49,9 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
         if (call.failsPrecondition(startProblem(name, settings))) {
             return;
         }
-        // Give a consumer group that is created without settings the oldest possible change time, 0. The newest
-        // settings win across the cluster, so its defaults could otherwise override settings made on other brokers.
+        // A consumer group that is created without settings gets the oldest possible modification time, 0. Across the
+        // cluster, the newest settings win. With the current time, the new group's defaults could override settings
+        // that were made on other brokers.
         long changedMillis = settings.equals(ConsumerGroupSettings.NONE)
                 ? 0
                 : call.changeTime(request.getChangedMillis(), clock.millis());
@@ -138,8 +139,8 @@ record GroupSettingHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns the requested policy for a consumer group that fails on every message: slow down or continue. Returns
-     * empty while the cluster's feature level is too low to store this setting, so the default applies.
+     * Returns the requested policy for when a consumer group fails on every message: slow down delivery, or continue.
+     * Returns empty, which means the default, while the cluster's feature level is too low to store this setting.
      */
     private Optional<ConsumerGroupSettings.AllFailPolicy> ifAllFail(ConfigureGroupRequest request) {
         if (!request.hasIfAllFail() || !parts.state().features().isOn(Feature.GROUPS_WAIT)) {

@@ -89,8 +89,8 @@ final class MessageSearchCommands {
     private final SearchLimiter forSecret = new SearchLimiter(2);
 
     /**
-     * Limits the concurrent searches of all users. The limit is one more than the number of threads that a single user
-     * can occupy, so that one user cannot block all others.
+     * Limits the concurrent searches of all users together. A single user can occupy at most two of these three slots,
+     * and so cannot block all other users.
      */
     private final SearchLimiter forUsers = new SearchLimiter(3);
 
@@ -158,8 +158,8 @@ final class MessageSearchCommands {
     }
 
     /**
-     * Returns whether a user is searching by message ID or key. The response may then have to omit the number of bytes
-     * read. That number would reveal a match in a topic that the user may not see.
+     * Returns whether the caller is a user who searches by message ID or key. In that case the response may have to
+     * hide how many bytes the search has read. A high number would reveal a match in a topic that the user may not see.
      */
     private static boolean isGuess(String idOrKey) {
         return AdminCaller.current().isUser() && !idOrKey.isEmpty();

@@ -108,7 +108,8 @@ record OffsetResetHandler(AdminDependencies parts) {
         if (request.getAheadOnly()) {
             to = Math.max(from, to);
         }
-        // A consumer group that never read the topic and starts at the latest offset has no unread messages.
+        // A consumer group has no unread messages if it has never read the topic and is configured to start at the
+        // latest offset.
         boolean atEnd = progress.isEmpty()
                 && parts.state().progress().settings(request.getGroup()).startsAtTheEnd();
         long unread = atEnd ? 0 : progress.map(QueueView::lag).orElse(max - min);

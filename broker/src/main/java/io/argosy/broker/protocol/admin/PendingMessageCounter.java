@@ -17,8 +17,8 @@ import java.util.function.Predicate;
 record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
 
     /**
-     * A scan may visit this many times as many index rows as it may look up messages. Visiting a row costs much less
-     * than looking up its message.
+     * The ratio between two limits of one scan: the index rows that it may visit, and the messages that it may look up.
+     * Visiting a row costs much less than looking up the row's message.
      */
     private static final int ROWS_PER_LOOKUP = 20;
 
@@ -54,8 +54,8 @@ record PendingMessageCounter(PendingMessageTable waiting, int looksMax) {
     /**
      * The total number of delayed messages, regardless of their due time.
      *
-     * @param upperBound whether the number also includes messages of open transactions, because there were too many to
-     *     count and subtract
+     * @param upperBound whether the number is too high, because it still includes uncommitted transactional messages.
+     *     Those are normally counted and subtracted, unless there are too many
      */
     record DelayedCount(long messages, boolean upperBound) {}
 

@@ -43,9 +43,9 @@ record RaftMembershipHandler(AdminDependencies parts, FeatureLevelHandler featur
     }
 
     /**
-     * Returns whether the result of a membership change shows that this replica is the leader. Only a leader can
-     * succeed or give a reason for a rejection. Responses to forwarded requests do not need this test, because they
-     * already carry the leader's ID.
+     * Returns whether the result of a local membership change proves that this replica is the leader. Only a leader can
+     * apply the change or give a reason for rejecting it. A forwarded request needs no such test, because its response
+     * carries the leader's ID.
      */
     private static boolean isOfLeader(AdminStatus status, String reason) {
         return status.getCode() == AdminCode.ADMIN_CODE_OK || !reason.isEmpty();

@@ -6,7 +6,10 @@ import io.argosy.proto.v1.ListChangedSettingsRequest;
 import io.argosy.proto.v1.ListChangedSettingsResponse;
 import java.security.SecureRandom;
 
-/** Serves the settings of topics and consumer groups to other broker groups, which copy the newer ones. */
+/**
+ * Serves the settings of topics and consumer groups to other broker groups. A broker group copies the settings that are
+ * newer than its own.
+ */
 final class SettingsSyncHandler {
     private final AdminDependencies dependencies;
     /**

@@ -58,8 +58,8 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
     private static final int QUEUES_LOOKED_AT_MAX = 256;
 
     /**
-     * The limit on (consumer group, queue) pairs when a topic gets queues on further brokers. A single log entry writes
-     * a row for each pair.
+     * The maximum product of consumer groups and new queues when a topic is extended to another broker group. The limit
+     * is needed because a single log entry writes a state store row for each combination.
      */
     private static final int READ_QUEUES_MAX = 200_000;
 

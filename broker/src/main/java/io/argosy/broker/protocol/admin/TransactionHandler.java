@@ -32,7 +32,7 @@ record TransactionHandler(AdminDependencies parts, InstantSource clock) {
         parts.state().pending().scanHalves(0, Long.MAX_VALUE, half -> {
             boolean parked = TransactionCheckScheduler.isParked(nowMillis - half.millis());
             if (request.getParked() && !parked) {
-                return false; // All remaining transactions are younger.
+                return false; // The scan is oldest first, so no later transaction is old enough either.
             }
             if (response.getTransactionsCount() == limit || looks[0]++ == DelayedMessageHandler.LOOKUPS_MAX) {
                 more[0] = true;

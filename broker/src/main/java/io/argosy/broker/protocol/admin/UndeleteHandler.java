@@ -154,8 +154,9 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
 
     /**
      * Returns the consumers that could skip messages if a deleted topic were restored, keyed by consumer group.
-     * Consumers read and commit by topic name, so they may hold offsets of a newer topic with the same name. For
-     * example, a consumer at offset 50 in the deleted topic and 212 in the newer one would skip offsets 50 to 211.
+     * Consumers read and commit by topic name. If the name was reused after the deletion, they may hold offsets of the
+     * newer topic. For example, a consumer may have reached offset 50 in the deleted topic and 212 in the newer one.
+     * After the restore, it would skip offsets 50 to 211.
      */
     private SortedMap<String, SortedSet<String>> withOtherOffsets(TopicView old, UndeleteRequest request) {
         String name = newName(request);
@@ -239,8 +240,8 @@ record UndeleteHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /**
-     * Returns OK if the resource is already restored, as after a retry whose first response was lost, and otherwise a
-     * not-found error.
+     * Returns OK if the topic or consumer group is already restored, and a not-found error otherwise. The first case
+     * occurs when a client retries after a lost response.
      *
      * @param idOfName the ID of the resource that now has the target name
      */

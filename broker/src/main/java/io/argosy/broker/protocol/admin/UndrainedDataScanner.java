@@ -162,8 +162,8 @@ final class UndrainedDataScanner {
             }
             return ++looks[0] < looksMax;
         };
-        // Scan the delayed and transactional messages that are stored in the log first, and then those that retention
-        // has copied to the state store. In this order, a message that is copied during the scan is not missed.
+        // Delayed and transactional messages are stored in the log, until retention copies them to the state store.
+        // Scan the log first, so that a message that is copied during the scan is not missed.
         state.pending().scanInLogBackwards(count);
         if (looks[0] < looksMax) {
             state.pending().scanOwnRows(0, Long.MAX_VALUE, true, count);

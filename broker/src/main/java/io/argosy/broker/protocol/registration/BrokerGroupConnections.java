@@ -66,8 +66,8 @@ public final class BrokerGroupConnections implements AutoCloseable {
     }
 
     /**
-     * Closes the connections to replicas that no longer serve as the contact for their broker group, as after a leader
-     * change. Call it periodically.
+     * Closes the connections that are no longer used. Only one replica of each other broker group is contacted, and the
+     * choice changes, for example with the leader. Call this periodically.
      */
     public synchronized void closeUnused() {
         List<String> wanted = targets().stream().map(Target::address).toList();

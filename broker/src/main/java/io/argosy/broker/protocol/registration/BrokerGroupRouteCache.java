@@ -240,8 +240,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                     + " Start that broker group. If it is permanently lost, run 'argosy topic create " + topic
                     + " --type fifo'");
         }
-        // Choose the broker group that creates the topic. Clients are routed by the same rule (design decision D18), so
-        // two broker groups never both create it.
+        // Determine which broker group may auto-create the topic. Clients are routed by the same rule (design decision
+        // D18), so the topic is never created in two broker groups.
         List<BrokerGroup> all = new ArrayList<>(groups());
         all.add(own.orElseGet(this::unregistered));
         return RouteEncoder.creator(topic, all)

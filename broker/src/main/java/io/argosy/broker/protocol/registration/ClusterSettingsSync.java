@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies newer cluster settings (users and permissions) from other broker groups. The leader polls them, mostly the one
- * that owns the settings, and proposes newer settings to its own log. In a new broker group, every replica polls until
- * it knows whether any settings exist.
+ * Copies newer cluster settings (users and permissions) from other broker groups. The leader polls those groups, and
+ * proposes any newer settings to its own log. Most polls go to the broker group that owns the settings. In a new broker
+ * group, every replica polls until it knows whether any settings exist.
  */
 public final class ClusterSettingsSync {
 
@@ -84,7 +84,7 @@ public final class ClusterSettingsSync {
                 .whenComplete((answer, failure) -> {
                     if (failure != null) {
                         if (Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED) {
-                            joining.onResponse(false); // The other group runs a version without cluster settings.
+                            joining.onResponse(false); // That broker group is too old to have cluster settings.
                         }
                         logFailure(address + ": " + failure.getMessage());
                     } else {

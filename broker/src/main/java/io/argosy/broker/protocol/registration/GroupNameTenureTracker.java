@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class GroupNameTenureTracker {
 
-    /** The time without a registration after which a broker group loses its claim to its name at a name server. */
+    /** A broker group loses its claim to its name at a name server if it has not registered there for this long. */
     static final Duration FORGOTTEN_AFTER = Duration.ofDays(1);
 
     /**
@@ -119,7 +119,8 @@ public final class GroupNameTenureTracker {
         boolean goesOn = seconds(nameServer, group) > 0;
         RegistrationAge held = byAddress.get(nameServer.toString());
         if (held == null || !goesOn) {
-            // Start the registration's age at one second, because 0 means that the broker group was never registered.
+            // Count the name as held for one second already, because 0 means that the broker group was never
+            // registered.
             held = new RegistrationAge(group, TimeUnit.SECONDS.toNanos(1), nowNanos);
             byAddress.put(nameServer.toString(), held);
         }
@@ -133,8 +134,8 @@ public final class GroupNameTenureTracker {
     }
 
     /**
-     * Saves the registration ages without fsync. If a power failure loses the write, the older file or the ages that
-     * the other replicas report are good enough.
+     * Saves how long the broker group has held its name at each name server, without fsync. A write that is lost in a
+     * power failure is harmless: the previous file, or the values that the other replicas report, are good enough.
      */
     private void save() {
         List<String> lines = new ArrayList<>();

@@ -72,7 +72,10 @@ final class NameServerLink {
         return state;
     }
 
-    /** Returns whether the name server accepts this replica, but has not acknowledged this version of the topics. */
+    /**
+     * Returns whether this replica is registered with the name server, but the name server has not yet acknowledged the
+     * given version of the topic list.
+     */
     boolean isBehind(long topicsVersion) {
         return state.standing() == RegistrationStatus.REGISTERED
                 && attempt.filter(current -> current.acknowledgedVersion < topicsVersion)
@@ -137,7 +140,10 @@ final class NameServerLink {
         private int unanswered;
         private long acknowledgedVersion = -1;
 
-        /** The topics version of each update that the name server has not responded to yet, oldest first. */
+        /**
+         * The version of the topic list in each registration update that the name server has not responded to yet,
+         * oldest first.
+         */
         private final Queue<Long> versionsInFlight = new ArrayDeque<>();
 
         ConnectionAttempt(ManagedChannel channel) {

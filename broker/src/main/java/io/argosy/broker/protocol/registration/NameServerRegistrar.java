@@ -33,8 +33,8 @@ public final class NameServerRegistrar implements AutoCloseable {
     private static final long LOOK_MILLIS = 1000;
 
     /**
-     * The maximum number of checks that {@link #whenRegistered} makes, and the interval between them: two seconds in
-     * total.
+     * How often {@link #whenRegistered} checks whether the name servers know a topic, and how long it waits between
+     * checks. Together they give a timeout of two seconds.
      */
     private static final int REGISTRATION_CHECKS = 400;
 
@@ -134,9 +134,10 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     /**
-     * Runs the task once the topic is registered with the name servers, or after about two seconds at the latest. This
-     * replica must have the topic with at least {@code queueCount} queues. Every name server that accepts this replica
-     * must have acknowledged that. Callable from any thread; the task runs on the registrar thread.
+     * Runs the task once the topic is registered with the name servers, or after about two seconds at the latest. The
+     * topic counts as registered when two conditions hold. This replica has the topic with at least {@code queueCount}
+     * queues, and every name server that accepts this replica has acknowledged the topic. Callable from any thread; the
+     * task runs on the registrar thread.
      */
     public void whenRegistered(String topic, int queueCount, Runnable task) {
         thread.execute(() -> checkRegistration(topic, queueCount, task, REGISTRATION_CHECKS));
@@ -271,8 +272,8 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     /**
-     * Builds a complete registration for a name server. The topics' version number is read before the topics, so a
-     * concurrent change may be sent twice, which is harmless, but is never missed.
+     * Builds a complete registration for a name server. The version of the topic list is read before the list itself. A
+     * concurrent topic change is therefore never missed. It may be sent twice, which is harmless.
      */
     private Optional<RegistrationUpdate> fullState(HostPort nameServer) {
         long version = topics.version();

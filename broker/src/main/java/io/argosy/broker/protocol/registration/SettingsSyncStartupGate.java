@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when a new broker group starts accepting clients. Without the cluster settings, it would enforce no
- * permissions and know no namespaces. It therefore rejects clients until it has copied the settings from another broker
- * group, or has learned that none exist. It also waits for the consumer groups' settings, as long as another broker
- * group provides them. Callable from any thread.
+ * Decides when a new broker group starts accepting clients. Without the cluster settings, the broker group would
+ * enforce no permissions and know no namespaces. It therefore rejects clients until it has copied those settings from
+ * another broker group, or has learned that none exist. It also waits for the settings of the consumer groups, if
+ * another broker group can provide them. Callable from any thread.
  */
 public final class SettingsSyncStartupGate {
 
@@ -63,9 +63,9 @@ public final class SettingsSyncStartupGate {
     }
 
     private boolean knowsUsers() {
-        // The users are known if this broker group has the cluster settings, or if no other broker group has any. There
-        // may be no others: all of them may be starting together, or name servers may have dropped them as permanently
-        // gone.
+        // The cluster's user accounts are known if this broker group has the cluster settings, or if no other broker
+        // group has any. The list of other broker groups may be empty. That happens if all of them start together, or
+        // if the name servers have dropped them as permanently gone.
         return settings.current().isPresent()
                 || noneElsewhere
                 || others.get().filter(List::isEmpty).isPresent();

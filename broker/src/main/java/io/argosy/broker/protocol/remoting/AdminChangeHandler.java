@@ -112,8 +112,9 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
 
     void deleteTopic(RemotingRequest request) {
         String name = request.text("topic");
-        // A missing topic counts as deleted in two cases. Admin tools delete a consumer group's retry and dead-letter
-        // topics, which may never have existed. And a Go client would see "not found" as a timeout.
+        // Deleting a topic that does not exist counts as success in two cases. (1) The topic is a consumer group's
+        // retry or dead-letter topic, which admin tools delete even if it never existed. (2) The caller is a Go client,
+        // which would report "not found" as a timeout.
         boolean mayBeMissing = GoClientQuirks.sent(request.frame)
                 || name.startsWith(ResourceNames.RETRY_PREFIX)
                 || name.startsWith(ResourceNames.DEAD_LETTER_PREFIX);
@@ -152,8 +153,8 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
     }
 
     /**
-     * Deletes a consumer group. It is not an error if none has that name, because RocketMQ's dashboard repeats this
-     * request for each broker name that this broker advertises.
+     * Deletes a consumer group. A missing consumer group is not an error, because RocketMQ's dashboard sends this
+     * request several times: once for each broker name that this broker advertises.
      */
     void deleteGroup(RemotingRequest request) {
         var delete = DeleteGroupRequest.newBuilder().setName(request.text("groupName"));
@@ -161,9 +162,9 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
     }
 
     /**
-     * Resets a consumer group's offsets. Admin tools send the reset of a whole topic to every replica. Only the leader
-     * applies that request, because each reset pauses the consumers for 10 s. The reset of one queue is sent to a
-     * single replica, so it is applied even if that replica is a follower.
+     * Resets a consumer group's offsets. To reset a whole topic, admin tools send the same request to every replica.
+     * Only the leader executes it, because each execution pauses the consumers for 10 s. To reset one queue, the tools
+     * send the request to a single replica. That replica handles it even if it is a follower.
      */
     void seek(RemotingRequest request) {
         boolean oneQueue = request.numberOr("queueId", -1) >= 0;
@@ -182,9 +183,9 @@ record AdminChangeHandler(AdminQueryHandler tools, BooleanSupplier leads, TopicR
         } else {
             seek.setTimeMillis(millis);
         }
-        // Without isForce, a reset by time may only move offsets backward. A reset to an explicit offset is exempt from
-        // this rule. Admin tools never set isForce for it. They also commit that offset beforehand, so it would never
-        // look like a move backward.
+        // Unless the request sets isForce, a reset to a time may only move offsets backward. A reset to an explicit
+        // offset may move in either direction, for two reasons. Admin tools never set isForce for it. They also commit
+        // the new offset before they send the reset, so the reset would never look like a move backward.
         if (!seek.hasOffset() && request.textOr("isForce", "true").equals("false")) {
             seekBack(request, seek);
         } else {

@@ -124,9 +124,9 @@ record AdminClientInfoHandler(
     // ---- requests that are forwarded to one consumer ----
 
     /**
-     * A remoting consumer that is connected to this replica.
+     * A consumer that is connected to this replica over RocketMQ's older TCP protocol (remoting).
      *
-     * @param group the consumer group, under the name that the consumer uses
+     * @param group the name of the consumer group, as the consumer sent it
      */
     private record Member(RemotingClientSessions sessions, String group) {}
 

@@ -267,7 +267,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
                 + RemotingJson.quoted(topic) + '}';
     }
 
-    /** Returns the broker name under which clients read the queues of this replica. */
+    /** Returns the RocketMQ broker name that topic routes give for the queues of this replica. */
     String brokerName() {
         return routes.ownGroups().stream().findFirst().map(BrokerGroup::name).orElse("");
     }

@@ -44,8 +44,8 @@ final class AdminStatisticsHandler {
     }
 
     private MessageRateTracker.CounterHistory sample(String name, long count) {
-        // A follower reports 0, because admin tools add up the counts of all replicas. It starts to record samples when
-        // it becomes the leader.
+        // A follower reports 0, because admin tools add up the message counts of all replicas. Only the leader records
+        // the samples from which rates are computed.
         return leads.getAsBoolean()
                 ? rates.sample(name, count, clock.millis())
                 : new MessageRateTracker().sample(name, 0, clock.millis());
@@ -111,7 +111,8 @@ final class AdminStatisticsHandler {
             Map<String, String> table, MessageRateTracker.CounterHistory count, String total, String... rateNames) {
         String rate = decimal(count.perSecond());
         for (String name : rateNames) {
-            table.put(name, rate + ' ' + rate + ' ' + rate); // Tools expect the rates of three time spans.
+            // Admin tools expect three rates, for different time spans.
+            table.put(name, rate + ' ' + rate + ' ' + rate);
         }
         ZonedDateTime midnight = clock.instant().atZone(ZoneId.systemDefault()).truncatedTo(ChronoUnit.DAYS);
         table.put(total + "YesterdayMorning", at(count, midnight.minusDays(1)));
@@ -200,8 +201,8 @@ final class AdminStatisticsHandler {
     }
 
     private MessageRateTracker.CounterHistory done(String group, String topic, List<GroupQueueInfo> queues) {
-        // All unknown consumer groups and topics share one counter, so that queries for them cannot evict the counters
-        // of real ones.
+        // Queries for consumer groups or topics that do not exist all share one rate counter. The number of counters is
+        // limited, and such queries could otherwise evict the real ones.
         return sample(
                 queues.isEmpty() ? "" : "group " + group + ' ' + topic, sum(queues, AdminStatisticsHandler::done));
     }

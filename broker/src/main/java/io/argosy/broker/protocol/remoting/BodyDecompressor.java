@@ -25,8 +25,8 @@ final class BodyDecompressor {
     private static final int ZSTD = 2;
 
     /**
-     * The size limit for decompressing a message body that a gRPC client compressed. These clients check a body's size
-     * before they compress it.
+     * The maximum decompressed size of a message body that a gRPC client compressed. gRPC clients enforce their own
+     * size limit before they compress a body.
      */
     static final int INFLATED_BYTES_MAX = 16 << 20;
 
@@ -47,7 +47,7 @@ final class BodyDecompressor {
         }) {
             return UnsafeByteOperations.unsafeWrap(in.readNBytes(bytesMax + 1));
         } catch (RuntimeException e) {
-            throw new IOException(e.getMessage(), e); // The LZ4 library reports an invalid frame header in this way.
+            throw new IOException(e.getMessage(), e); // The LZ4 library throws this for an invalid frame header.
         }
     }
 
@@ -61,7 +61,7 @@ final class BodyDecompressor {
         try (InputStream in = new GZIPInputStream(body.newInput())) {
             return Optional.of(UnsafeByteOperations.unsafeWrap(in.readNBytes(bytesMax + 1)));
         } catch (IOException e) {
-            return Optional.empty(); // The consumer gets the body as it was sent.
+            return Optional.empty(); // The body is corrupt, so the consumer gets it still compressed.
         }
     }
 }

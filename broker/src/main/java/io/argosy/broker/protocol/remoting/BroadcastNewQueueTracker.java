@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * Tracks the queues that were added to a topic while one broadcast consumer was connected, and that the consumer has
- * not pulled yet. A broadcast consumer stores its own offsets, and by default starts a queue at the maximum offset that
- * the broker reports. For an added queue, the broker reports the minimum offset instead. The consumer then also gets
- * the messages that arrived before it noticed the queue. Thread-safe.
+ * Tracks, for one broadcast consumer, the queues that were added to a topic while it was connected and that it has not
+ * pulled yet. A broadcast consumer stores its own offsets. By default, it starts reading a queue at the maximum offset
+ * that the broker reports. For a tracked queue, the broker reports the minimum offset instead. The consumer then also
+ * gets the messages that arrived before it noticed the queue. Thread-safe.
  */
 final class BroadcastNewQueueTracker {
 

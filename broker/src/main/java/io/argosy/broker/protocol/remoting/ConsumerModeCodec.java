@@ -37,7 +37,7 @@ final class ConsumerModeCodec {
                 .build();
     }
 
-    /** Returns whether the consumer starts at the maximum offset of a queue in which it has no offset. */
+    /** Returns whether the consumer starts at the end of a queue for which it has no committed offset. */
     static boolean startsAtEnd(ConsumerMode mode) {
         // The first four start positions are CONSUME_FROM_LAST_OFFSET and three deprecated ones that clients treat the
         // same way.

@@ -25,8 +25,9 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Handles messages that a remoting consumer failed to process. The consumer commits past such a message, so a delayed
- * copy is stored in its consumer group's retry topic. After the last attempt, the copy goes to the dead-letter queue.
+ * Handles the request with which a remoting (TCP protocol) consumer returns a message that it failed to process. The
+ * consumer commits its offset past that message. The broker therefore stores a delayed copy in the consumer group's
+ * retry topic. After the last attempt, the copy goes to the dead-letter queue.
  */
 record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSupplier senders) {
 
@@ -44,9 +45,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     void sendBack(RemotingRequest request) {
         String group = request.text("group");
         long position = request.number("offset");
-        // If the message's encoded position marks it as a retry, look it up in the consumer group's retry topic. The
-        // request's originTopic is unreliable: the client copies it from the message, which the application may have
-        // modified.
+        // The request identifies the failed message by a position number. If that number has the retry flag, look the
+        // message up in the consumer group's retry topic. The request's originTopic is unreliable: the client copies it
+        // from the message, which the application may have modified.
         String named = MessageQueuePosition.decode(position).retry()
                 ? ResourceNames.RETRY_PREFIX + group
                 : request.textOr("originTopic", "");
@@ -69,9 +70,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     }
 
     /**
-     * Returns whether the message that was read is the one that the consumer failed to process. If the encoded position
-     * has no topic, the lookup uses the topic in the request. The application may have changed that topic, so the
-     * lookup can find another message.
+     * Returns whether the message that the broker has looked up is really the one that the consumer failed to process.
+     * Some message IDs do not encode the topic, and the lookup then uses the topic in the request. The application may
+     * have changed that topic, so the lookup can find a different message.
      */
     private static boolean isRequested(
             RemotingRequest request, long position, MessageQueuePosition place, Message read) {
@@ -86,9 +87,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     }
 
     /**
-     * Handles a failed message that a consumer has itself sent to its retry topic: if the message has no attempts left,
-     * stores it in the dead-letter queue instead. Java consumers that process in order always retry in this way. Other
-     * consumers do so if their request to return the message fails.
+     * Moves a failed message to the dead-letter queue if it has no delivery attempts left. This applies to a message
+     * that a consumer has republished to its retry topic with an ordinary send. Java consumers that process in order
+     * always retry in this way. Other consumers do so if their request to return the message fails.
      *
      * @return whether the request is handled; if not, the message is stored like any other
      */
@@ -111,8 +112,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      * normally the message's retry count.
      *
      * <p>Before RocketMQ 5.1.1, ordered Java consumers leave the latest failure out of that count, so 1 is added for
-     * them. They are recognized by the delay level. All versions compute that level without the latest failure, so it
-     * matches the count only for these consumers.
+     * them. The message's delay level (its step in the retry backoff) identifies these consumers. All client versions
+     * derive the level from the number of failures before the latest one. The level therefore agrees with the retry
+     * count only if that count also omits the latest failure.
      */
     private static long failedAttempts(RemotingMessageCodec.SentMessage copy) {
         long count = copy.reconsumeTimes();
@@ -155,10 +157,11 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
 
     /**
      * Records a failed message's original topic, queue and offset in the copy that will be retried. A message that was
-     * read from a retry topic already has them.
+     * read from a retry topic already has these values.
      *
-     * <p>A message that an application has republished may still name the topic of an earlier failure, which is
-     * replaced. A message from a dead-letter queue keeps that topic, because applications use it to resend the message.
+     * <p>A message that an application has republished may still carry the original topic of an earlier failure. That
+     * stale topic is replaced. The exception is a message read from a dead-letter queue, because applications need its
+     * original topic to resend it.
      */
     private static ClassicPart withOrigin(ClassicPart part, OffsetMessageIds.Location location) {
         if (location.place().retry()) {
@@ -186,8 +189,8 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     private Message copy(Message message, String topic, ClassicPart.Builder part, long delayMillis) {
         Message.Builder copy = Message.newBuilder();
         message.getUserPropertiesMap().forEach((name, value) -> {
-            // Some properties are forbidden in a send, such as those of a message read from a dead-letter queue. Store
-            // these as remoting-only attributes instead of user properties.
+            // Clients may not send certain properties, such as those that mark a dead-letter message. Store these in
+            // the message's extension for the remoting protocol, instead of as user properties.
             if (MessageAttributeRules.property(name, value).isEmpty()) {
                 copy.putUserProperties(name, value);
             } else {

@@ -8,9 +8,9 @@ import java.util.Set;
  * Assigns a sender ID to each send request of RocketMQ's remoting protocol. The leader drops a message as a duplicate
  * if both its message ID and its sender ID repeat. Thread-safe.
  *
- * <p>An application may deliberately send one message object twice. It keeps its message ID but must be stored twice,
- * so the second request gets a new sender ID. All other requests share a sender ID, because only then can they be
- * batched into one log entry.
+ * <p>An application may deliberately send one message object twice. Both sends have the same message ID, but both must
+ * be stored, so the second request gets a new sender ID. All other requests share a sender ID, because only then can
+ * they be batched into one log entry.
  */
 final class DedupSenderIdAllocator {
 

@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The SQL filters of the consumer groups that have a member on this replica. They are used for a pull that arrives on a
- * new connection before the heartbeat that carries its filter. The memory of the filters is accounted to the members'
- * sessions by {@link SessionMemoryBudget}. Thread-safe.
+ * The SQL filters of the consumer groups that have a member on this replica. A consumer sends its filter in a
+ * heartbeat, but on a new connection its first pull may arrive earlier. Such a pull uses the filter from this registry.
+ * {@link SessionMemoryBudget} charges the memory of the filters to the members' sessions. Thread-safe.
  */
 final class GroupSqlFilterRegistry {
 

@@ -60,8 +60,8 @@ final class MessageRateTracker {
         private Sample newest;
 
         /**
-         * The baseline sample from which the rate is computed. {@code next} becomes the baseline when it is ten seconds
-         * old.
+         * The sample from which the message rate is computed. The newer sample {@code next} replaces it once that
+         * sample is ten seconds old.
          */
         private Sample before;
 

@@ -46,9 +46,9 @@ record MessageSearchHandler(
             find(request, topic, "", key);
             return;
         }
-        // The key may be an offset ID, which encodes a storage location. Use that location only if it is in the
-        // requested topic in this broker group, because clients send the same request to every broker group of the
-        // topic.
+        // The search key may be a broker-generated message ID, which encodes a storage location. Clients send the same
+        // request to every broker group of the topic. So use the location only if it is in this broker group and in the
+        // requested topic.
         Optional<OffsetMessageIds.Location> location =
                 locate(request, key).filter(at -> request.full(at.topic()).equals(request.full(topic)));
         if (location.isEmpty()) {
@@ -159,7 +159,7 @@ record MessageSearchHandler(
         long bytes = 0;
         for (Message found : messages) {
             Message message =
-                    bodies.decompress(found).orElse(found); // A body that does not fit is returned compressed.
+                    bodies.decompress(found).orElse(found); // A body too large for the response stays compressed.
             ClassicPart own = RemotingMessageProperties.of(message);
             Map<String, String> properties =
                     RemotingMessageCodec.properties(message, own, RemotingRouteHandler.CLUSTER);

@@ -109,8 +109,9 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     }
 
     /**
-     * Returns the ID for a message that was just sent, other than a transactional one. The ID's topic number comes from
-     * the leader's response, because this replica may not yet know a topic that the send has auto-created.
+     * Returns the broker-generated ID for a non-transactional message that was just sent. The ID encodes the topic as a
+     * number, which is taken from the leader's response. This replica may not know the topic yet, if the send has
+     * auto-created it.
      */
     Id ofSent(RemotingRequest request, String topic, int queueId, MessageResult sent) {
         if (sent.recallHandle().isPresent()) {
@@ -130,8 +131,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     }
 
     /**
-     * Returns the ID that a transaction status check gives for the uncommitted message. It contains no IPv6 address, so
-     * that every client can decode it.
+     * Returns the message ID to put into a transaction status check, which asks a producer whether to commit a message.
+     * The ID never contains an IPv6 address, so that every client can decode it.
      */
     Id ofChecked(RemotingConnection producer, long ticket) {
         return new Id(host(producer, false), issuedPosition(ticket));
@@ -146,9 +147,9 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     }
 
     /**
-     * Returns the number that identifies a delayed or uncommitted transactional message in its message ID: its internal
-     * ID ({@code ticket}) plus marker bits. During a rolling upgrade the marker bits are left out, because older
-     * replicas do not expect them.
+     * Returns the number that identifies a delayed or uncommitted transactional message inside its broker-generated
+     * message ID. The number is the message's internal ID ({@code ticket}), plus bits that mark this kind of message.
+     * During a rolling upgrade those bits are left out, because older replicas do not expect them.
      */
     long issuedPosition(long ticket) {
         return topics.areEnabled() ? EndTransactionHandler.pendingPosition(ticket) : ticket;
@@ -169,8 +170,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     // ---- resolving message IDs to stored messages ----
 
     /**
-     * Returns whether the position number from a message ID identifies the message by itself, so that the request need
-     * not name a topic.
+     * Returns whether the storage position in a broker-generated message ID is enough to find the message. If not, the
+     * request must also name the topic.
      */
     static boolean isComplete(long position) {
         return position >>> TOPIC_SHIFT > WITH_TOPIC >>> TOPIC_SHIFT;
@@ -204,9 +205,9 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     }
 
     /**
-     * Decodes a broker-generated message ID into topic, queue and offset. If the ID encodes no topic, it could just as
-     * well be a producer-generated ID. It is then accepted only if the address in it is unset or belongs to this broker
-     * group.
+     * Decodes a broker-generated message ID into topic, queue and offset. An ID that encodes no topic is ambiguous,
+     * because a producer-generated ID can look the same. Such an ID is accepted only if its broker address is unset or
+     * belongs to this broker group.
      */
     Optional<Location> locate(RemotingRequest request, Id id, String named) {
         boolean isOurs = isComplete(id.position)

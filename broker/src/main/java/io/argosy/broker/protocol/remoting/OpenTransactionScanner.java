@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the producer groups of RocketMQ remoting clients that have open transactions. The broker must later ask one of
- * their producers for each outcome. By then, the replica that received the send may be gone. This class therefore reads
- * the replicated state and log instead of remembering sends.
+ * Finds the producer groups of RocketMQ remoting clients that have open transactions. For each such transaction, the
+ * broker must later ask a producer of that group whether to commit. By then, the replica that received the send may be
+ * gone. This class therefore reads the replicated state and log instead of remembering sends.
  */
 public final class OpenTransactionScanner {
 

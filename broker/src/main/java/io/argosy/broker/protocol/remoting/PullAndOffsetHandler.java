@@ -151,10 +151,10 @@ final class PullAndOffsetHandler {
     }
 
     /**
-     * Returns whether a Go client's pull cannot be served here, because no heartbeat on this connection has supplied
-     * its filter yet. The pull itself does not tell: a Go push consumer claims a tag filter even if it has an SQL
-     * filter. The client cannot apply an SQL filter itself. Such a pull is redirected to another replica, which has
-     * normally received a heartbeat.
+     * Returns whether a Go client's pull must be redirected to another replica, because this connection has had no
+     * heartbeat with the client's filter yet. The other replica has normally received one. The filter type in the pull
+     * cannot be trusted: a Go push consumer claims a tag filter even if it has an SQL filter. Returning all messages is
+     * no option either, because the client cannot apply an SQL filter itself.
      */
     private static boolean needsHeartbeat(RemotingRequest request) {
         String topic = request.text("topic");
@@ -191,7 +191,8 @@ final class PullAndOffsetHandler {
                     RemotingResponseCode.SUBSCRIPTION_OUTDATED,
                     "this server has not yet received the consumer's latest SQL filter");
         }
-        // Without a current filter, all messages are returned: clients apply tag filters themselves.
+        // If the consumer's tag filter is unknown or outdated, return all messages. That is safe, because clients also
+        // apply tag filters themselves.
         return known.filter(current -> outdated.isEmpty()).orElse(RawFilterExpression.ALL);
     }
 
@@ -235,9 +236,9 @@ final class PullAndOffsetHandler {
     /**
      * Responds to a pull whose offset is outside the queue. Consumers normally get {@link RemotingResponseCode#MOVED}.
      *
-     * <p>A broadcast consumer gets {@link RemotingResponseCode#FILTERED} instead, which makes it continue at the offset
-     * in the response. After MOVED it would reread its local offset file, and then use the same invalid offset or start
-     * at the end.
+     * <p>A broadcast consumer, which keeps its offsets in a local file, gets {@link RemotingResponseCode#FILTERED}
+     * instead. That code makes it continue at the offset in the response. After MOVED, it would reread its file, and
+     * then either use the same invalid offset or start at the end.
      *
      * <p>A broadcast consumer whose offset is beyond the end is sent to the queue's first message. Its offset comes
      * from a deleted topic of the same name, so it has seen none of the retained messages.
@@ -330,9 +331,9 @@ final class PullAndOffsetHandler {
     }
 
     /**
-     * Responds to an offset query for a consumer group that has no committed offset. Reports offset 0 if the queue
-     * still has its first message, so that a consumer that started together with the producer misses nothing. Otherwise
-     * responds with "not found".
+     * Responds to an offset query for a consumer group that has no committed offset. If the queue still has its first
+     * message, the response is offset 0. A consumer that started together with the producer then misses nothing.
+     * Otherwise the response is "not found".
      */
     private void first(RemotingRequest request, boolean neverZero) {
         query(request, Position.BEGINNING, 0, first -> {

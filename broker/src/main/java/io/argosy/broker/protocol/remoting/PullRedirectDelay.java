@@ -5,10 +5,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Waits a few seconds before redirecting a client's pulls to the replica that normally serves their queue. Thread-safe.
+ * Delays, by a few seconds, the redirect of a client's pulls to the replica that normally serves their queue.
+ * Thread-safe.
  *
- * <p>That replica may be shutting down, and may have just sent the client here. Its port closes some seconds before its
- * peers notice. A client that was sent back in that time would stall until its next route refresh.
+ * <p>That replica may be shutting down, and may itself have just sent the client here. The other replicas notice a
+ * shutdown only some seconds after the port has closed. A client that was sent back during that time would stall until
+ * its next route refresh.
  */
 final class PullRedirectDelay {
 
@@ -21,8 +23,8 @@ final class PullRedirectDelay {
     static final long EXPIRY_MILLIS = Duration.ofMinutes(1).toMillis();
 
     /**
-     * For each other replica, by ID, the time at which this replica first served a pull that belongs there. The delay
-     * before redirecting counts from that time.
+     * When this replica first served a pull that another replica normally serves, keyed by that other replica's ID.
+     * Such pulls are redirected only after a delay, which starts at this time.
      */
     private final Map<Integer, Long> sinceMillis = new HashMap<>();
 

@@ -71,8 +71,8 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
     }
 
     /**
-     * Passes the outcome of an API call to its callbacks. It is a separate type so that it does not reference the
-     * call's argument, which can then be garbage-collected while the call is in flight.
+     * Passes the outcome of an API call to its callbacks. This is a separate type so that it holds no reference to the
+     * call's argument. The argument can then be garbage-collected while the call is in flight.
      */
     private record Callback<R>(RemotingRequest request, Consumer<R> onResult, Consumer<BrokerError> onError)
             implements Completion<R> {

@@ -215,7 +215,7 @@ final class RemotingClientSessions implements RemotingClientState {
         consumers.forEach((group, consumer) -> settings.put(group, consuming(group, consumer)));
         checkLimits(clientName, settings);
         if (!request.user.equals(user())) {
-            endSessions(); // Sessions make their calls as the user that opened them.
+            endSessions(); // The user has changed, and a session is tied to the user that opened it.
         }
         memory.reserve(
                 connection.client().shareOf(connection.client().limits().sessions(), request.user),
@@ -234,7 +234,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 return;
             }
             if (problems.size() < settings.size()) {
-                request.done(); // A rejected group gets its error when it pulls. The other groups keep working.
+                request.done(); // At least one group was accepted. A rejected group gets its error when it pulls.
             } else {
                 request.respond(problems.element().code, problems.element().why());
             }
@@ -378,7 +378,7 @@ final class RemotingClientSessions implements RemotingClientState {
         }
         memory.release(clientId(clientName, group));
         left.ifPresent(Session::removeProducer);
-        // End the session whether or not the termination call below succeeds.
+        // End the session even if the following call, which tells the leader that the client has left, fails.
         left.ifPresent(session -> request.whenWritten(session::end));
         var method = MessagingServiceGrpc.getNotifyClientTerminationMethod();
         var notice =
@@ -425,7 +425,10 @@ final class RemotingClientSessions implements RemotingClientState {
         return identity.map(RemotingClientIdentity::user).orElse("");
     }
 
-    /** Returns the producer or consumer group of the session with this client ID, named as the client names it. */
+    /**
+     * Returns the name of the producer or consumer group whose session has this client ID, as the client sent that
+     * name.
+     */
     synchronized Optional<String> groupOf(String clientId) {
         return Optional.ofNullable(sessions.get(clientId)).map(session -> session.group);
     }
@@ -466,8 +469,8 @@ final class RemotingClientSessions implements RemotingClientState {
     static void members(RemotingRequest request) {
         String group = request.text("consumerGroup");
         if (of(request).awaitsHeartbeat(group)) {
-            // Respond with an error, after which the consumer keeps its queues. A member list that lacks its ID would
-            // make it stop reading.
+            // Respond with an error, because a consumer keeps its queues after an error. If it got a member list
+            // without its own ID, it would stop reading.
             request.fail("the consumer has not sent a heartbeat on this connection yet; try again");
             return;
         }
@@ -475,9 +478,9 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     /**
-     * Returns whether this client may belong to the consumer group although the member list lacks it. This happens
-     * behind a load balancer, where a client has only one connection to the brokers. After a reconnect, it is not a
-     * member until its next heartbeat, up to 30 s later.
+     * Returns whether this client may belong to the consumer group although it is not in the member list. Behind a load
+     * balancer, a client has only one connection to the brokers. When that connection is replaced, the client is
+     * missing from the list until its next heartbeat, up to 30 s later.
      */
     private synchronized boolean awaitsHeartbeat(String group) {
         return !sessions.containsKey(clientId(group))
@@ -582,8 +585,9 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         /**
-         * Asks the leader whether the client is permitted to use a changed subscription. The subscription is normally
-         * checked with the client's long poll for membership changes, but the current poll still carries the old one.
+         * Asks the leader whether the client is permitted to use a changed subscription. Normally the leader checks a
+         * subscription when it arrives with the long poll for membership changes. A separate call is needed here,
+         * because the poll in progress still carries the old subscription.
          */
         private void change(
                 RemotingRequest heartbeat,
@@ -627,8 +631,9 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         /**
-         * Joins the consumer group before the heartbeat is answered, so that all members see the same member list
-         * afterward. A consumer that is missing from the list that it fetches would read nothing.
+         * Adds the client to the consumer group before its heartbeat is answered. After the heartbeat, the client
+         * fetches the member list to compute its share of the queues. If it were missing from that list, it would read
+         * nothing.
          */
         private void join(
                 RemotingRequest request,
@@ -790,9 +795,10 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         /**
-         * Handles the end of the session's internal settings stream (Telemetry). Normally the next heartbeat opens a
-         * new stream. There is one exception: if a client unregisters and returns with the same ID, the server ends its
-         * first new stream without an error. This method then opens another stream immediately.
+         * Handles the end of the internal stream (Telemetry) over which this session sends its settings to the broker.
+         * Normally the next heartbeat opens a new stream. The exception is a client that has unregistered and then
+         * returned with the same ID. The server ends that client's first new stream without an error, and this method
+         * opens another one immediately.
          */
         @Override
         public void end(io.grpc.Status status) {

@@ -61,9 +61,9 @@ final class RemotingMessageCodec {
     };
 
     /**
-     * The properties of a remoting message that are left out of the stored message's property map. Some have a
-     * dedicated field there, and some are generated on delivery. The delay properties would delay the message again if
-     * an application republished it.
+     * The properties of a remoting message that are not copied into the stored message's property map. Some are stored
+     * in dedicated fields instead, and some are generated on delivery. The delay properties are dropped, because they
+     * would delay the message again if an application republished it.
      */
     private static final Set<String> NOT_KEPT = Set.of(
             RemotingProperties.TAGS,
@@ -131,8 +131,8 @@ final class RemotingMessageCodec {
         }
         Optional<Long> delivery = deliveryMillis(properties, nowMillis);
         if (delivery.isPresent() && properties.containsKey(RemotingProperties.CANCELS)) {
-            // Reject RocketMQ's special message that cancels a delayed message. If it were stored like any other,
-            // consumers would get both it and the message that it should cancel.
+            // Reject RocketMQ's special message that cancels a delayed message. If it were stored as an ordinary
+            // message, consumers would receive both the cancellation and the delayed message.
             throw new RemotingResponseCode.RejectedException(
                     RemotingResponseCode.ILLEGAL,
                     "the property " + RemotingProperties.CANCELS

@@ -14,8 +14,9 @@ final class RemotingMessageIdDecoder {
     private static final int COUNTER_CHARS = 4;
 
     /**
-     * A send may be an automatic retry only if its message ID is at most this old. Clients stop retrying within this
-     * time. It is also shorter than the 6 s before a transaction's first status check.
+     * A send can be a client's automatic retry only if its message ID is at most this old, because clients stop
+     * retrying within this time. The value is below 6 s, the age at which the broker first asks a producer about an
+     * open transaction.
      */
     private static final long RECENT_MILLIS = TimeUnit.SECONDS.toMillis(5);
 

@@ -54,8 +54,8 @@ public final class RemotingSendAdmission implements SendAdmission {
         if (illegalName.isPresent()) {
             return Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, illegalName.get()));
         }
-        // Call require only if mayWrite fails, because require records the missing permission for operators. If the
-        // send is let through anyway, the leader records it instead.
+        // require() rejects the send, but also records the missing permission for operators. Call it only if mayWrite()
+        // is false. If require() lets the send pass anyway, the leader records the missing permission instead.
         if (!rights.mayWrite(user, topic)) {
             try {
                 rights.require(new Producer(clientId, identity(user), address), Action.PUBLISH, Resource.TOPIC, topic);

@@ -114,17 +114,18 @@ final class RemotingSendHandler {
                 (systemFlag & RemotingMessageCodec.HALF) == 0
                         ? senders.of(messages.ids())
                         : senderOfHalf(group, sent, messages.ids()));
-        // Copy the queue ID so that the callback does not reference the parsed messages. They would stay in memory
-        // uncounted, because only the serialized request counts toward the memory limit.
+        // Copy the queue ID, so that the callback holds no reference to the parsed messages. They would otherwise stay
+        // in memory without counting toward the memory limit, which covers only the serialized request.
         int sentQueueId = sent.queueId();
         new RemotingApiCall(request, RemotingClientSessions.producer(group), TIMEOUT)
                 .invoke(BrokerApi::send, send, result -> answer(request, topic, sentQueueId, result.messages()));
     }
 
     /**
-     * Returns the sender ID under which the leader deduplicates a transactional message. All automatic retries of one
-     * send get the same sender ID. Otherwise two copies would be stored, and status checks would commit both. If the
-     * application deliberately sends a message again, a property marks it, and it is not deduplicated.
+     * Returns the sender ID for a transactional message. The leader drops a message as a duplicate if both its message
+     * ID and its sender ID repeat. All automatic retries of one send therefore get the same sender ID. Otherwise two
+     * copies would be stored, and both would later be committed. A message that the application deliberately sends
+     * again is recognized by a property, and is not deduplicated.
      */
     private long senderOfHalf(String group, RemotingMessageCodec.SentMessage half, List<String> ids) {
         return RemotingMessageIdDecoder.isRecent(

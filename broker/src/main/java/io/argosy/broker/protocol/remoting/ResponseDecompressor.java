@@ -51,7 +51,7 @@ final class ResponseDecompressor {
         }
         Optional<ByteString> body = BodyDecompressor.gunzip(message.getBody(), left);
         if (body.isEmpty() || body.get().size() > BodyDecompressor.INFLATED_BYTES_MAX) {
-            return Optional.of(message); // The consumer gets the body as it was sent.
+            return Optional.of(message); // The body is corrupt or too large, so it is delivered still compressed.
         }
         int size = body.get().size();
         if (size > left) {

@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Accounts for the memory of one connection's sessions. A session is a producer group or consumer group, with its
- * subscriptions, that the client has registered with heartbeats. The memory counts against the user's share of the
+ * Accounts for the memory of one connection's sessions. A session is a producer group or consumer group that the client
+ * has registered with heartbeats, together with its subscriptions. The memory counts against the user's share of the
  * broker-wide limit for sessions. Runs on the connection's thread.
  *
- * <p>A session's charge does not shrink until it is unregistered, because calls in flight still refer to its earlier
- * subscriptions. A heartbeat that needs no additional memory is never rejected.
+ * <p>The memory charged for a session never decreases until the session is unregistered, because calls in flight still
+ * refer to its earlier subscriptions. A heartbeat that needs no additional memory is never rejected.
  */
 final class SessionMemoryBudget {
 

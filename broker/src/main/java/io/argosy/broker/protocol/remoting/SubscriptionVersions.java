@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The version number ({@code subVersion}) of each of a consumer's subscriptions, as of one heartbeat. Pulls carry a
- * version too. A higher one means that the filter may have changed without this replica knowing. That can happen
- * because the Java client skips a heartbeat while another is in flight. Thread-safe.
+ * The version number ({@code subVersion}) of each of a consumer's subscriptions, as of one heartbeat. Each pull also
+ * carries a version. If that is higher than the heartbeat's, the consumer may have changed its filter without this
+ * replica knowing. That can happen because the Java client skips a heartbeat while another is in flight. Thread-safe.
  */
 final class SubscriptionVersions {
 

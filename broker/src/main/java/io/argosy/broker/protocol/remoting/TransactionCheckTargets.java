@@ -49,8 +49,9 @@ record TransactionCheckTargets(
     }
 
     /**
-     * Returns the users of the gRPC producers, by topic. Topics with remoting producers are left out, because the user
-     * of a remoting producer is checked later, when one is selected for a status check.
+     * Returns, by topic, the users whose gRPC producers are connected. Topics that also have remoting (TCP protocol)
+     * producers are left out. For those, the user is checked later, when a producer is selected to receive a
+     * transaction status check.
      */
     @Override
     public Map<String, Set<String>> usersByTopic() {

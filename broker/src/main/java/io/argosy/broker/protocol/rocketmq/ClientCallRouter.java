@@ -60,9 +60,9 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             return;
         }
         ClientConnection connection = call.connection();
-        // Normally a client is validated only on its first call on a connection. A blocked anonymous client is
-        // validated on every call, because it may share a connection that has already passed. A name server forwards
-        // the calls of all its clients, authenticated or not, over one connection.
+        // Normally a client is validated only on its first call on a connection. An anonymous client that is denied
+        // access is validated on every call. It may share its connection with clients that have passed validation,
+        // because a name server forwards the calls of all its clients over one connection.
         if (identity.isRemoteDenied() || !parts.clients().touchAgain(client, connection)) {
             Optional<BrokerError> problem = parts.rights()
                     .identityError(identity)

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * Reports this replica's live clients to the leader once a second. A new leader gets the full list, and after that only
  * the changes.
  *
- * <p>The leader has nobody to report to. There, this class keeps the connections to the other replicas authenticated,
- * so that it can forward calls immediately after a leadership transfer.
+ * <p>On the leader, no report is needed. This class instead keeps the connections to the other replicas authenticated.
+ * The replica can then forward calls immediately after it has transferred its leadership.
  */
 final class ClientLivenessReporter {
 
@@ -84,8 +84,8 @@ final class ClientLivenessReporter {
 
     private void report(View view, ReplicaId leader) {
         boolean everything = !reportedTo.equals(Optional.of(view));
-        // Keep the leader from adding transaction status checks to its response, which would delay it. They are polled
-        // separately.
+        // Ask the leader not to include transaction status checks in its response, because finding them would delay the
+        // response. A separate poll fetches the checks.
         ClientReport report =
                 clients.report(everything).toBuilder().setTellsAsked(true).build();
         if (report.getSeenCount() == 0 && report.getGoneCount() == 0) {

@@ -61,10 +61,10 @@ record CrossGroupCallRouter(
     }
 
     /**
-     * Returns whether the client's sends may be forwarded to another broker group while this one is being drained. The
-     * Go and Rust clients need this, because they keep sending to read-only queues forever. The Argosy client and
-     * remoting clients follow route updates instead. Forwarding would also break their transactions, which they commit
-     * at the broker that they sent the message to.
+     * Returns whether the client's sends may be forwarded to another broker group while this one is being drained.
+     * RocketMQ's Go and Rust clients need this, because they keep sending to read-only queues forever. The Argosy
+     * client and remoting clients do not need it, because they follow route updates. Forwarding would even break their
+     * transactions: they send the commit to the broker to which they sent the message.
      */
     private static boolean mayGoElsewhere(ClientHeaders headers) {
         return !headers.forwarded() && !headers.argosy() && !headers.remoting();

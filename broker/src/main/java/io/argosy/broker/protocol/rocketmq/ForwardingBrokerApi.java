@@ -107,8 +107,8 @@ public record ForwardingBrokerApi(RemotingRequest origin) implements BrokerApi {
     private static void sent(SendMessageResponse response, Completion<SendResult> completion) {
         List<MessageResult> results = new ArrayList<>(response.getEntriesCount());
         for (SendResultEntry entry : response.getEntriesList()) {
-            // The location is the queue ID followed by the topic number. Leaders of older versions omit the topic
-            // number or both values.
+            // The location of a stored message has two values: the queue ID, and the number that stands for the topic
+            // in message IDs. Leaders of older versions omit the second value or both.
             List<Long> location =
                     entry.getUnknownFields().getField(REMOTING_FIELD).getVarintList();
             results.add(new MessageResult(

@@ -20,13 +20,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Dispatches the calls of one client connection to the leader, in arrival order (D16), except that receive calls go
- * last. A call runs locally if this replica is the leader, and is forwarded over a relay stream if another replica is.
- * While there is no leader, the call waits (is held) in a queue.
+ * last. If this replica is the leader, a call runs locally. Otherwise it is forwarded to the leader over a gRPC stream.
+ * While there is no leader, calls wait in a queue.
  *
  * <p>Only {@link #drain} dispatches calls: a {@link SerialRunner} runs the steps that {@link #nextStep} chooses, one at
  * a time. A call that must be retried (not leader, broken connection, leader change) returns to its original position
- * in the queue. The class uses a lock instead of an owner thread, because calls arrive, complete and are cancelled on
- * different network threads, and each change is only a few field writes.
+ * in the queue. Calls arrive, complete and are cancelled on different network threads, and each change is only a few
+ * field writes. The class therefore uses a lock instead of an owner thread.
  */
 final class LeaderCallDispatcher {
 
@@ -38,8 +38,8 @@ final class LeaderCallDispatcher {
     /** The queue of calls that wait to be dispatched to the leader, keyed by arrival order. */
     private final TreeMap<Long, RoutedCall> waiting = new TreeMap<>();
     /**
-     * The newly queued calls that are not yet charged to the memory limit for calls that wait for a leader. A call that
-     * leaves the queue meanwhile stays in this list and is skipped.
+     * The calls that were just queued, and that do not count toward the memory limit for waiting calls yet. A call that
+     * has since left the queue is not removed from this list, but is skipped when the list is processed.
      */
     private final List<RoutedCall> notHeldYet = new ArrayList<>();
     /** The calls that this replica is executing as the leader. */
@@ -272,9 +272,9 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Withdraws the calls that were dispatched to a former leader, so that they can be retried. This happens only once
-     * the new leader is known or the client has been told to reconnect elsewhere. Until then the calls have no other
-     * destination, and the former leader may still respond.
+     * Takes back the calls that were dispatched to a former leader, so that they can be retried. This waits until the
+     * new leader is known, or the client has been told to reconnect elsewhere. Before that, the calls could not be
+     * retried anywhere, and the former leader may still respond.
      */
     private Optional<Runnable> leaveOldLeader(View view) {
         if (!view.self() && view.leader().isEmpty() && !leaving) {
@@ -315,7 +315,7 @@ final class LeaderCallDispatcher {
         routed.delayed = true;
         if (outcomeUnknown) {
             routed.outcomeUnknown = true;
-            // The call had reached a leader, so it may wait the full time again for the next leader.
+            // The call had reached a leader, so restart its timeout for waiting until a leader is available.
             routed.holdBegun = false;
         }
         waiting.put(routed.sequence, routed);
@@ -427,11 +427,11 @@ final class LeaderCallDispatcher {
     }
 
     /**
-     * Ends the selected long polls early. Their receive calls are cancelled at the leader, and then retried with no
-     * wait time. The cancellations are sent first, so that the leader sees them before the retries.
+     * Ends long polls early: cancels their receive calls at the leader, and then retries them with no wait time. The
+     * cancellations are sent first, so that the leader sees them before the retries.
      *
-     * <p>The leader may respond just as a call is cancelled. No messages are lost then, because it recognizes the retry
-     * by its attempt ID and sends them again.
+     * <p>The leader may respond with messages just as a call is cancelled. Those messages are not lost: the leader
+     * recognizes the retry by its attempt ID and sends them again.
      */
     private Optional<Runnable> retryHurried() {
         List<Attempt> left = new ArrayList<>(hurried.size());

@@ -14,8 +14,8 @@ public record LeaderOnlyRpcMethod(LeaderRpcHandler handler, MessageFlow messages
         NONE,
         IN,
         /**
-         * Messages flow from the broker to the client. Such responses may be large, so a client's acknowledgements are
-         * dispatched before these calls.
+         * The call delivers messages to the client. Its response may be large, so the client's acknowledgements are
+         * dispatched to the leader before such a call.
          */
         OUT
     }

@@ -29,8 +29,8 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     static final Duration LEADERLESS_MAX = Duration.ofSeconds(5);
 
     /**
-     * How long a former leader keeps its client port open after it has noticed the loss of its majority. Noticing takes
-     * one election timeout, so the port closes within two seconds of the loss.
+     * How long a former leader keeps its client port open after noticing that it cannot reach a majority. It notices
+     * that after one election timeout, so the port closes within two seconds in total.
      */
     static final Duration ISOLATED_LEADER_MAX = Duration.ofMillis(800);
 
@@ -161,8 +161,8 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         if (leaderlessSinceNanos.isEmpty()) {
             leaderlessSinceNanos = OptionalLong.of(nowNanos);
         }
-        // If this replica led the current term and no longer does, it has lost its majority, because an election would
-        // have started a new term.
+        // If this replica was the leader of the current term and has stepped down, it cannot reach a majority. Had
+        // another replica been elected instead, the term would have changed.
         boolean lostTheOthers = ledTerm.equals(OptionalLong.of(view.term())) && othersMayLead.getAsBoolean();
         Duration patience = lostTheOthers ? ISOLATED_LEADER_MAX : LEADERLESS_MAX;
         long leftNanos = leaderlessSinceNanos.getAsLong() + patience.toNanos() - nowNanos;

@@ -69,8 +69,8 @@ final class RelayConnection implements AutoCloseable {
     }
 
     /**
-     * Discards the given authentication after a call that used it has failed, so that the next call authenticates
-     * again.
+     * Discards the result of an authentication handshake after a call that relied on it has failed. The next call then
+     * authenticates the connection again.
      */
     synchronized void failed(CompletableFuture<Void> under) {
         if (proof == under) {

@@ -45,8 +45,8 @@ import org.slf4j.LoggerFactory;
  * The leader's end of the relay streams, on which followers forward client calls. It runs on the peer port, which
  * requires the cluster secret. A forwarded call is never forwarded again.
  *
- * <p>A new leader cannot serve calls until it has applied an entry of its own term, but followers learn of it earlier.
- * Calls that arrive in that interval are queued in order, instead of being returned to the follower.
+ * <p>A new leader cannot serve calls until it has applied an entry of its own term. Followers may forward calls before
+ * that. Such calls are queued in order, instead of being returned to the follower.
  *
  * <p>Forwarded requests and responses count against the leader's memory limits for clients. A large response counts
  * until the follower reports that the client has read it, so the leader's limit also bounds the follower's memory.
@@ -228,9 +228,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         /**
-         * Returns whether a forwarded call should wait for this replica to become ready as leader. The sender evidently
-         * considers it the leader. The call therefore waits for a limited time, unless this replica already knows a
-         * leader.
+         * Returns whether a forwarded call should wait although this replica is not serving as the leader. A follower
+         * that forwards a call believes that this replica is the leader, so it may have just been elected. The call
+         * therefore waits for a limited time, unless this replica already knows a leader.
          */
         private boolean mayServeSoon(QueuedCall first) {
             long leftNanos = first.atNanos + ARRIVING_NANOS_MAX - timers.nanoTime();
@@ -386,8 +386,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     }
 
     /**
-     * The response sink of a forwarded call. It buffers one response, so that the last response and the end of the call
-     * share a frame.
+     * Sends the responses of a forwarded call back to the follower. It holds back one response at a time, so that the
+     * last response and the end of the call can be sent in one frame.
      */
     private final class RelaySink implements ResponseSink {
 

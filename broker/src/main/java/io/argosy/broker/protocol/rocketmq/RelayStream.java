@@ -51,8 +51,8 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private int deferredCredits;
     private boolean leaderKeepsCaller;
     /**
-     * The context of the last forwarded call that included its client's identity. Later calls of the same client omit
-     * the identity.
+     * The context, with the client's identity, of the last forwarded call that sent an identity. Consecutive calls of
+     * the same client send the identity only once.
      */
     private @Nullable CallContext named;
 

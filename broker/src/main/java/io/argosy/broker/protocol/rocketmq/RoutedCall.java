@@ -38,8 +38,8 @@ final class RoutedCall {
     private static final long POLLING_SECONDS_MAX = 3600;
 
     /**
-     * A duration longer than any long poll. Telling the leader that a call has already waited this long makes the
-     * leader respond immediately.
+     * A duration longer than any long poll. To end a long poll early, the follower claims that the call has already
+     * waited this long. The leader then responds immediately.
      */
     private static final long WAITED_ENOUGH_NANOS = TimeUnit.SECONDS.toNanos(POLLING_SECONDS_MAX);
 
@@ -248,8 +248,8 @@ final class RoutedCall {
     }
 
     /**
-     * Returns whether this is a push consumer's receive with an attempt ID, for which a retry returns the same
-     * messages.
+     * Returns whether this is a push consumer's receive call that carries an attempt ID. The leader recognizes a retry
+     * by that ID, and returns the same messages again.
      */
     boolean isRetriable() {
         ReceiveMessageRequest receive = asReceive();
@@ -275,7 +275,7 @@ final class RoutedCall {
         try {
             return ReceiveMessageRequest.parseFrom(request());
         } catch (InvalidProtocolBufferException e) {
-            return ReceiveMessageRequest.getDefaultInstance(); // The leader will reject the request.
+            return ReceiveMessageRequest.getDefaultInstance(); // The request is malformed, and the leader rejects it.
         }
     }
 }

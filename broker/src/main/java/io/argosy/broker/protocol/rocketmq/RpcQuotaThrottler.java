@@ -27,9 +27,9 @@ public final class RpcQuotaThrottler {
     private static final Logger log = LoggerFactory.getLogger(RpcQuotaThrottler.class);
 
     /**
-     * The protobuf field number of the message list in a send request. The quota counts messages by counting this
-     * field. In a dead-letter request (BuryCopy), another field has this number and occurs once, so that request
-     * correctly counts as one message.
+     * The protobuf field number of the messages in a send request. For the quota, messages are counted as the
+     * occurrences of this field. This also works for a request that stores a dead-letter message (BuryCopy): it has
+     * exactly one field with this number.
      */
     private static final int MESSAGES = 1;
 

@@ -33,7 +33,7 @@ final class SendResponseEncoder {
 
     /**
      * The number of an extra protobuf field that tells remoting clients where a message was stored. The field has two
-     * values: the queue ID, then the topic number.
+     * values: the queue ID, then the number that stands for the topic in message IDs.
      */
     private static final int ENTRY_LOCATION = 1000;
 

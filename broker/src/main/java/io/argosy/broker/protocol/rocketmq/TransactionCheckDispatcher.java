@@ -26,10 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers transaction status checks, with which the leader asks whether to commit or roll back a message, to the
- * producers connected to this replica. Checks rotate among the topic's producers that belong to the user who sent the
- * message. A replica fetches only as many checks as its producers accept, and reports which ones it delivered. No check
- * is lost, and none waits in memory for an absent producer.
+ * Delivers transaction status checks to the producers connected to this replica. A status check is the leader's
+ * question whether to commit or roll back a message. Checks go round-robin to the topic's producers that run as the
+ * user who sent the message. A replica fetches only as many checks as its producers accept, and reports which ones it
+ * delivered. No check is lost, and none waits in memory for an absent producer.
  */
 public final class TransactionCheckDispatcher {
 

@@ -36,8 +36,8 @@ final class TransactionCheckPoller {
 
     private List<Long> asked = List.of();
     /**
-     * The sequence number of the last transaction status check received. It is reported back for leaders of older
-     * versions, which number their checks consecutively.
+     * The sequence number of the last transaction status check received. The next poll sends it back, because leaders
+     * of older versions number their checks consecutively and expect this number.
      */
     private long lastCheckNumber;
 

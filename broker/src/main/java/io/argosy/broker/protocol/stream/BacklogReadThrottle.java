@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
  * Throttles reads of old messages in favor of producers. The higher the CPU load, the longer a disk thread pauses after
  * each task. Thread-safe.
  *
- * <p>There is no pause while nothing is published. Readers must also be able to catch up, so there is no pause while
- * any of them reads less than four times as fast as producers write.
+ * <p>There is no pause while nothing is published. So that readers can catch up, there is also no pause unless every
+ * reader is at least four times as fast as the producers.
  */
 final class BacklogReadThrottle {
 

@@ -11,15 +11,17 @@ import java.util.function.Function;
 /**
  * Loads the log entries of one Fetch response from disk. Not thread-safe.
  *
- * <p>Each disk read overwrites the thread's read buffer. An entry for a single queue is sent straight from that buffer.
- * Once the response contains such an entry, no further disk read is possible. An entry for several queues is copied
- * into the {@link MultiQueueEntryCache} instead, so a response can collect such entries from several reads.
+ * <p>Each disk read overwrites the thread's read buffer. A log entry that holds messages of only one queue is sent
+ * straight from that buffer. After the response has taken such an entry, it therefore cannot read from disk again. A
+ * log entry that holds messages of several queues is copied into the {@link MultiQueueEntryCache} instead. A response
+ * can collect such entries from several reads.
  */
 final class FetchDiskReader {
 
     /**
-     * The maximum number of batches that one response takes from multi-queue log entries. This bounds its disk reads.
-     * It also keeps those entries within the cache, where the fetch of the next queue will find them.
+     * The maximum number of batches that one response takes from log entries that are shared by several queues. The
+     * limit bounds the disk reads per response. It also ensures that those entries fit into the cache, so that fetches
+     * of the other queues find them there.
      */
     static final int SHARED_RUNS_MAX = MultiQueueEntryCache.ENTRIES_MAX / 2;
 

@@ -68,8 +68,8 @@ final class FetchMemoryAccount {
     }
 
     /**
-     * Returns whether the client may get another response. Each client has a share of the response memory, which its
-     * unread responses on all streams and calls count against.
+     * Returns whether the client may get another response. Each client may use only a share of the broker's memory for
+     * responses. All responses that it has not read yet count toward that share, on any stream or call.
      */
     boolean hasRoomForResponse() {
         return !responses.isShareUsedUp();

@@ -85,7 +85,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean ended;
     private boolean inboundPaused;
     private boolean checksMemoryLater;
-    /** The number of requests that wait because of a quota or a paused consumer group. */
+    /**
+     * The number of fetch requests that are delayed because their user has exceeded a quota or their consumer group is
+     * paused.
+     */
     private int slowed;
 
     private final FetchMemoryAccount memory;
@@ -169,8 +172,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     /**
-     * Replaces an oversized request with one that has only its correlation ID and will be rejected. This bounds the
-     * memory of pending requests.
+     * Replaces an oversized fetch request with a stub that has only the correlation ID. The stub is later rejected as
+     * invalid. This bounds the memory of unanswered requests.
      */
     private static FetchRequest bounded(FetchRequest message) {
         return message.getSerializedSize() <= REQUEST_BYTES_MAX
@@ -515,7 +518,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         fetching.waiting().add(topicId, ask.getQueueId(), request);
         boolean came = cursor.isReady();
         synchronized (this) {
-            // Keep waiting, unless a message arrived or the request timed out while it was being registered.
+            // Leave the request waiting for new messages. The exceptions are that a message has arrived, or the request
+            // has timed out, since the registration above.
             if (!came && parked.contains(request)) {
                 return true;
             }

@@ -118,8 +118,8 @@ final class OutboundFetchResponse {
                             .orElse(group)
                             .equals(group);
             LogEntry entry = skipped ? withPayload(stored, ByteBuffer.allocate(0)) : readable(run, stored);
-            // If the payload was rebuilt from the stored batch, it begins with the first message to deliver, so the
-            // client has nothing to skip.
+            // The client normally skips the messages that precede its offset in a batch. If the broker has rebuilt the
+            // batch, the first message is already the one to deliver, so there is nothing to skip.
             boolean isCut = skipped || (entry != stored && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH);
             append(run, entry, isCut ? 0 : run.firstOrdinal());
             return true;

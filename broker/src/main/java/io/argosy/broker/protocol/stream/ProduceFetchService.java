@@ -133,11 +133,11 @@ public final class ProduceFetchService implements LongLivedStreamService {
         return stream;
     }
 
-    /** Opens a forwarder's stream to its leader, on behalf of the client. */
+    /** Opens the stream on which this follower forwards a client's produce requests to the leader. */
     void connect(ProduceForwarder forwarder, StreamClientIdentity caller) {
         Metadata headers = caller.headers().toMetadata(caller.connection().encrypted());
-        // Pass on when the client opened its stream, which can be days ago. The leader checks the timestamp of the
-        // client's signature against that time.
+        // Tell the leader when the client opened its stream, which can be days ago. The leader checks the timestamp of
+        // the client's signature against that time, instead of the current time.
         headers.put(ClientHeaders.BEGAN_MILLIS, caller.headers().beganMillis());
         headers.put(CLIENT_ADDRESS, caller.address());
         forwarder.open(relays.authenticated(forwarder.leader()), headers);

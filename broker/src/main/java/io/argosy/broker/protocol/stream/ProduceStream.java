@@ -74,9 +74,9 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private boolean paused;
     private long waitingBytes;
     /**
-     * The user whose rate quota currently delays the first queued request, and that quota; empty if the stream is not
-     * throttled. A user may have only a limited number of bytes delayed, and all queued requests count toward that
-     * limit.
+     * The user and the rate quota that currently delay this stream's requests; empty if the stream is not throttled.
+     * Each user may have only a limited number of bytes delayed. While this field is set, all queued requests count
+     * toward that limit.
      */
     private Optional<Throttling> slowed = Optional.empty();
 
@@ -210,8 +210,8 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     /**
-     * Returns the step that forwards a request. The client's connection counts against its quota on this replica; the
-     * leader applies the other quotas and checks the permissions.
+     * Returns an action that forwards a produce request to the leader. This replica enforces only the user's connection
+     * quota. The leader enforces the other quotas and checks the permissions.
      */
     private Runnable forward(Request request, ReplicaId leader) {
         boolean opens = forwarder == null;

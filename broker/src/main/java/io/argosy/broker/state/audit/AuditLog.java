@@ -37,8 +37,8 @@ public final class AuditLog implements CommandApplier {
 
     private static final byte[] PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
 
-    // The last byte of an audit row's key. It tells whether the row holds an event or its outcome, and whether the
-    // event belongs to a bucket (a category with its own retention limit).
+    // The possible last bytes of a key in the stored audit log. The byte tells whether the row holds an event or the
+    // event's outcome. It also tells whether the event has a bucket, which is a category with its own retention limit.
     private static final byte NOTE = 0;
     private static final byte OUTCOME = 1;
     private static final byte NOTE_IN_BUCKET = 2;

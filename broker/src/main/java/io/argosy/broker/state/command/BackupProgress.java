@@ -3,8 +3,9 @@ package io.argosy.broker.state.command;
 import java.nio.ByteBuffer;
 
 /**
- * What the journal of a backup timeline contains, as last confirmed by a leader. Times are in epoch milliseconds, and 0
- * means none.
+ * The progress of the backup, as last confirmed by a leader. It describes one timeline, which is one continuous history
+ * of the Raft log. The timeline's journal records which log entries are in the backup. Times are in epoch milliseconds,
+ * and 0 means none.
  *
  * @param recordNumber the number of the newest journal record; 0 if the journal is empty
  * @param archivedIndex the last log entry in the journal
@@ -29,7 +30,7 @@ public record BackupProgress(
 
     public static final BackupProgress NONE = new BackupProgress(0, 0, 0, 0, 0, 0, 0, 0, "");
 
-    /** Returns a copy with the result of a newer verification. */
+    /** Returns a copy with the time and the result of the latest daily verification of the backup. */
     public BackupProgress verifiedAt(long millis, String found) {
         return new BackupProgress(
                 recordNumber,

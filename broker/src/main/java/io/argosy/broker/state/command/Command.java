@@ -97,8 +97,9 @@ public interface Command {
         /** Begins a new timeline in the backup. A timeline is one history of the broker group, with its own ID. */
         BACKUP_TIMELINE(30),
         /**
-         * Marks the end of the entries that were restored from a backup. It invalidates the receipt handles and the IDs
-         * of delayed or transactional messages that were issued after that point.
+         * Marks the end of the log entries that were restored from a backup. The original broker group may have issued
+         * receipt handles, and IDs of delayed or transactional messages, after that point. This command invalidates
+         * them.
          */
         RESTORED(31);
 

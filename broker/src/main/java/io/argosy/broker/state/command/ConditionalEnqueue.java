@@ -97,9 +97,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * A delivered message that this command acknowledges for a consumer group. The message is either being
-     * dead-lettered or is an input of an {@link AtomicSend}. The nonce identifies one delivery, and the command applies
-     * only if that is still the message's current delivery.
+     * A delivered message that this command acknowledges for a consumer group. Either the message is moving to the
+     * dead-letter queue, or a client acknowledges it as part of an {@link AtomicSend}. The nonce identifies one
+     * delivery of the message. The command has no effect if that delivery is no longer the current one.
      *
      * @param topicId the topic that contains the delivered message
      */
@@ -127,9 +127,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     /**
-     * The cause for moving a message from a dead-letter queue back to its topic (a redrive), for one consumer group
-     * only. This restriction is stored in the command, not in the message's properties. A client can therefore neither
-     * forge it nor copy it to another topic.
+     * The cause for moving a message from a dead-letter queue back to its topic (a redrive), so that only one consumer
+     * group receives it. That consumer group is named in the command, not in the message's properties. A client can
+     * therefore neither forge the restriction nor copy it to another topic.
      *
      * @param targetGroup the only consumer group that receives the message
      * @param deadLetter the message in the dead-letter queue, whose lease must still be valid

@@ -199,7 +199,8 @@ public record ConsumerGroupSettings(
     /**
      * Returns whether these settings win over the given ones when broker groups synchronize a consumer group's
      * settings. The later modification time wins, and ties are broken by comparing the encoded bytes. Settings without
-     * a modification time were meant for one broker group only, and win only against empty settings.
+     * a modification time predate this synchronization and were meant for one broker group only. They win only against
+     * empty settings.
      */
     public boolean isNewerThan(ConsumerGroupSettings other) {
         if (changedMillis != other.changedMillis) {

@@ -7,10 +7,10 @@ package io.argosy.broker.state.command;
  */
 public final class SettingsTimestamp {
     /**
-     * The modification time that the settings of an explicitly created topic start with. When broker groups synchronize
-     * a topic's settings, the later time wins. This value beats the defaults of an auto-created topic (time 0), but
-     * loses to any operator's change. So creating a topic a second time, while its broker group is unresponsive, does
-     * not undo such changes.
+     * The initial modification time of the settings of a topic that an operator has created. When broker groups
+     * synchronize a topic's settings, the later time wins. This value wins over the defaults of an auto-created topic
+     * (time 0), but loses to any later change. That matters if an operator creates a topic again while the broker group
+     * that has it is unresponsive: the earlier changes survive.
      */
     public static final long CREATION = 1;
 

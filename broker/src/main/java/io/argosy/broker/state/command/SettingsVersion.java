@@ -19,8 +19,9 @@ public record SettingsVersion(UUID cluster, int era, String home, long version) 
             .thenComparingLong(SettingsVersion::version);
 
     /**
-     * Returns whether this version of the cluster-wide settings supersedes the given one. If their cluster ids differ,
-     * this version wins only with a higher epoch ({@code era}), which shows that an operator has chosen it.
+     * Returns whether this version of the cluster-wide settings supersedes the given one. If the two have different
+     * cluster ids, this version wins only if its epoch ({@code era}) is higher. A higher epoch shows that an operator
+     * has chosen these settings.
      */
     public boolean isNewerThan(SettingsVersion other) {
         return cluster.equals(other.cluster) ? ORDER.compare(this, other) > 0 : era > other.era;

@@ -120,8 +120,8 @@ public record TopicSettings(
     }
 
     /**
-     * Returns whether these settings include any value that is synchronized between the broker groups that host the
-     * topic.
+     * Returns whether these settings include the retention, the permission or the full-log policy. Those three are
+     * synchronized between the broker groups that host the topic.
      */
     public boolean hasShared() {
         return whenFull.isPresent() || retention.isPresent() || permission.isPresent();

@@ -41,7 +41,10 @@ public enum Feature {
     /** Removing a consumer group's progress for a single topic. */
     FORGET_TOPIC(8, "groups that forget a topic"),
 
-    /** A replicated message lease identifies the consumer that holds it by user as well as by client ID. */
+    /**
+     * The replicated record of an in-flight message identifies its consumer by user name and client ID, instead of by
+     * client ID alone.
+     */
     USERS_OF_CLIENTS(8, "clients that belong to users"),
 
     /** The log records the reason that a consumer gave for a negative acknowledgement. */
@@ -69,8 +72,9 @@ public enum Feature {
     LEAVING(9, "broker groups that leave"),
 
     /**
-     * A consumer group is recorded in the log before queues are assigned to its members. If a new leader finds no such
-     * record, no earlier leader can have assigned queues, so it assigns them without waiting.
+     * A consumer group is recorded in the log before queues are assigned to its members. If a consumer group has no
+     * such record, no earlier leader can have assigned its queues. A new leader can then assign them immediately,
+     * instead of waiting after the failover.
      */
     KNOWN_SHARERS(9, "new groups share at once"),
 
@@ -85,8 +89,8 @@ public enum Feature {
 
     /**
      * Deduplication of producer batches compares message IDs as well as sequence numbers. A batch with newer IDs is
-     * never a duplicate, even if its producer has restarted its sequence numbers. A deleted topic can therefore keep
-     * its deduplication state when it is restored.
+     * never a duplicate, even if its producer has restarted its sequence numbers. This makes it safe to keep the
+     * deduplication state of a deleted topic when the topic is restored.
      */
     REPETITIONS_BY_ID(10, "repetitions known by their ids"),
 

@@ -67,8 +67,8 @@ public final class AckedOffsets {
     }
 
     /**
-     * Returns the lowest out-of-order acknowledged offset that is at least {@code from}. Offsets below the lowest
-     * unacknowledged offset are not considered.
+     * Returns the lowest acknowledged offset that is at least {@code from}. Only out-of-order acknowledgements count,
+     * which are those above the lowest unacknowledged offset.
      */
     OptionalLong next(long from) {
         return above.next(from);

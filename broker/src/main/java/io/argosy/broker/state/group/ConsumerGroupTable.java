@@ -77,8 +77,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      */
     private int firstAtLevel11;
     /**
-     * A newly created consumer group accepts only receipt handles with at least this nonce (delivery number). This
-     * invalidates the handles of a deleted predecessor with the same name.
+     * The lowest nonce (delivery number) that a newly created consumer group accepts in a receipt handle. Lower nonces
+     * may come from a deleted consumer group of the same name.
      */
     private long handlesFrom;
 
@@ -240,8 +240,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Returns whether the consumer group exists here only because its settings were copied from other brokers. An
-     * operator's request to create it here may still be on its way.
+     * Returns whether the consumer group exists here only because its settings were copied from other brokers. In that
+     * case an operator's request to create it here must still succeed, because the copy may have overtaken that
+     * request.
      */
     public synchronized boolean isOnlyCopied(String name) {
         Group group = groups.get(name);
@@ -561,9 +562,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /**
-     * Makes the messages that push consumers hold in a restored topic due for redelivery soon, without using up a
-     * delivery attempt. While the topic was deleted, their acknowledgements were rejected. The messages would therefore
-     * otherwise stay invisible for hours. Applier thread only.
+     * Schedules an early redelivery of a restored topic's messages that are in flight at push consumers. The redelivery
+     * does not count as a delivery attempt. Acknowledgements were rejected while the topic was deleted, so these
+     * messages would otherwise stay invisible for hours. Applier thread only.
      */
     public synchronized void topicRestored(int topicId, long entryTimeMillis) {
         long untilMillis = entryTimeMillis + AFTER_RETURN_MILLIS;
@@ -885,8 +886,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             if (change instanceof ProgressChange.Acked acked) {
                 long end = acked.first() + acked.count();
                 touch(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
-                // Leases are stored in one row per block of offsets. An acknowledged range may cover millions of
-                // offsets, so mark only the blocks that have a row as changed.
+                // Leases (records of in-flight messages) are stored in one row per block of offsets. An acknowledged
+                // range may cover millions of offsets. So mark a block as changed only if it has a stored row.
                 dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
             } else if (change instanceof ProgressChange.Leased leased) {
                 touch(leased.first(), leased.first() + leased.count(), LEASE_BLOCK_OFFSETS, dirtyBlocks);

@@ -48,7 +48,10 @@ public final class ConsumerMetadataTable implements CommandApplier {
 
     private final Map<UUID, UpdateConsumerMetadata.Change> byDigest = new HashMap<>();
 
-    /** The keys of the records that each user last changed, oldest first. They determine what a full table evicts. */
+    /**
+     * The keys of the records, oldest first, by the user who last changed them. A full table evicts the oldest record
+     * of the user with the most records.
+     */
     private final Map<String, Set<UUID>> byOwner = new TreeMap<>();
 
     private final StoreWriteBuffer unwritten = new StoreWriteBuffer(Family.META);

@@ -75,7 +75,8 @@ public record Lease(
     }
 
     /**
-     * Returns whether the message was sent to a push consumer so recently that a broken connection may have lost it.
+     * Returns whether the message was sent to a push consumer, but is not yet known to have arrived. A broken
+     * connection may still have lost it.
      */
     public boolean isUnconfirmed() {
         return autoRenew() && attemptKey != 0;
@@ -118,8 +119,8 @@ public record Lease(
     }
 
     /**
-     * Returns the nonce (the number that identifies a delivery) in the consumer's receipt handle. The result is the
-     * same after an offset reset has invalidated the lease by negating its nonce.
+     * Returns the nonce (the number that identifies a delivery) in the consumer's receipt handle. An offset reset
+     * invalidates a lease by negating its stored nonce, but this method still returns the original value.
      */
     public long handleNonce() {
         return Math.abs(nonce);

@@ -111,12 +111,12 @@ public final class QueueProgress {
     }
 
     /**
-     * Returns whether the consumer group's position in this queue is its committed offset. Otherwise, the position
-     * follows its per-message acknowledgements.
+     * Returns whether the consumer group's position in this queue is the offset that a pull consumer committed.
+     * Otherwise, the position follows the per-message acknowledgements of push consumers.
      *
-     * <p>The committed offset applies if acknowledgement tracking has never started here. It also applies if it is
-     * ahead of the acknowledgements and no message is in flight. The tracking is then only left over from an offset
-     * reset or from former push consumers.
+     * <p>The committed offset applies in two cases. In the first, acknowledgements were never tracked in this queue. In
+     * the second, the committed offset is ahead of the acknowledgements and no message is in flight. The
+     * acknowledgements are then only left over from an offset reset or from former push consumers.
      */
     public boolean followsCommits() {
         return !opened || (leases.isEmpty() && pullOffset > base());
@@ -142,7 +142,7 @@ public final class QueueProgress {
     }
 
     /**
-     * Returns how many offsets in [first, end) are neither acknowledged nor under an unexpired lease.
+     * Returns how many messages in the offset range [first, end) are neither acknowledged nor in flight at a consumer.
      *
      * @param first an offset of at least {@link #firstUnread}
      * @param nowMillis the time against which lease expiry is checked

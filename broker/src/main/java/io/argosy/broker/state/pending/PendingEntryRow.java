@@ -215,8 +215,8 @@ final class PendingEntryRow {
      * Returns the ID and time of each waiting message, in time order. The time is the delivery time of a delayed
      * message, or the arrival time of a transactional one.
      *
-     * <p>If no message is waiting, the row itself still has to be cleaned up. The result is then one element: the row's
-     * expiry time, with the ID of a committed or canceled message.
+     * <p>If no message is waiting, the result still has one element, so that the leader deletes the row when it
+     * expires. That element has the row's expiry time, and the ID of one of its committed or canceled messages.
      */
     Iterator<DueTicket> dues() {
         if (pendingCount() == 0) {

@@ -23,8 +23,9 @@ final class PendingEntryTable {
     private static final int ROW_OVERHEAD_BYTES = 200;
 
     /**
-     * The leader deletes the records of committed or canceled messages when they expire. If a record expires within
-     * this time, the leader is notified when it is written. The leader's periodic scans find the others.
+     * The state remembers for a limited time that a message was committed or canceled, and the leader then deletes that
+     * record. If a new record expires within this duration, the leader is notified right away. It finds all other
+     * records through periodic scans.
      */
     private static final long SOON_MILLIS = 60_000;
 
@@ -180,8 +181,8 @@ final class PendingEntryTable {
             }
             PendingEntryRow row = after.get();
             batch.put(Family.META, PendingMessageKeys.ofEntry(logIndex), row.encode());
-            // The index by time stores a full copy of the row, so that a scan of that index sees one consistent state.
-            // Looking up the row separately could miss messages that are concurrently moved to their own rows.
+            // The time index holds a full copy of the row, so that a scan of the index needs no second lookup. A second
+            // lookup could miss messages that are concurrently moved from this shared row to rows of their own.
             batch.put(Family.META, key.orElseThrow(), row.encode());
             if (!row.hasOpenTransactions() && (row.pendingCount() > 0 || row.isExpired(nowMillis + SOON_MILLIS))) {
                 timed.accept(row.nextMillis());

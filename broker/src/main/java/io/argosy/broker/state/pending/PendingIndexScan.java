@@ -10,9 +10,9 @@ import java.util.PriorityQueue;
 import java.util.function.Predicate;
 
 /**
- * Iterates over delayed or transactional messages in time order, using an index in the state store. A log entry with
- * several such messages has only one index key, at the time of its earliest waiting message. The scan therefore
- * merge-sorts the entry's later messages with the index keys that follow.
+ * Iterates over delayed or transactional messages in time order, using an index in the state store. A log entry may
+ * hold several such messages with different times. It has only one index key, at the time of its earliest waiting
+ * message. The scan therefore merges the entry's other messages into the order of the index.
  */
 final class PendingIndexScan {
 

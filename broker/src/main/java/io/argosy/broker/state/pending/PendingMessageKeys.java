@@ -8,8 +8,9 @@ import java.util.Arrays;
  */
 final class PendingMessageKeys {
 
-    // The key prefixes of two indexes. TIME orders delayed messages by delivery time, and records of commits and
-    // cancellations by expiry. HALF orders uncommitted transactional messages by arrival time.
+    // The key prefixes of two indexes. The index TIME holds delayed messages, by delivery time. It also holds the
+    // records of committed or canceled messages, by expiry time. The index HALF holds uncommitted transactional
+    // messages, by arrival time.
     static final byte TIME = 2;
     static final byte HALF = 4;
 

@@ -94,14 +94,21 @@ public final class PendingMessageTable implements CommandApplier {
                 .orElse(new Totals(0, 0));
     }
 
-    /** Sets the source of {@link #tickets}. Call this before the first entry is applied. */
+    /**
+     * Sets the source of the conversion between stored message IDs (tickets) and those that clients see; see
+     * {@link #tickets}. Call this before the first log entry is applied.
+     */
     public void numberTicketsWith(Supplier<TicketNumbering> numbering) {
         tickets = numbering;
     }
 
     // The following methods may be called on any thread.
 
-    /** Returns the conversion that every ticket needs when it is given to a client or received from one. */
+    /**
+     * Returns the conversion between the stored ID (ticket) of a delayed or transactional message and the ID that
+     * clients see. The two differ after a restore from a backup. Apply it to every ticket that is given to a client or
+     * received from one.
+     */
     public TicketNumbering tickets() {
         return tickets.get();
     }
@@ -337,8 +344,8 @@ public final class PendingMessageTable implements CommandApplier {
                 new byte[0]);
         count(-1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
-            // Notify the leader of when the cancellation record expires, so that it deletes the record. That time has
-            // already passed if the transaction was open for over a day.
+            // Tell the leader when the record of this cancellation expires, so that the leader deletes the record then.
+            // If the transaction was open for over a day, the record has already expired.
             timed(ended.expiryMillis());
         }
     }
@@ -401,8 +408,9 @@ public final class PendingMessageTable implements CommandApplier {
 
     private void copyToStore(CopyPendingToStore.Message kept) {
         current(kept.ticket()).filter(PendingMessage::isInLog).ifPresent(message -> {
-            // Add the message's new row before removing it from its log entry's row, so that the count of waiting
-            // messages never drops to 0 in between. A concurrent reader that sees 0 would skip its scan.
+            // The message moves from the row that it shares with others to a row of its own. Add the new row first, so
+            // that the count of waiting messages never drops to 0 in between. A concurrent reader that sees 0 would
+            // skip its scan.
             add(message.with(kept.tagHash(), kept.bytes()));
             settle(message, row -> row.untrack(message.ordinal()));
         });
