@@ -44,9 +44,9 @@ public final class Catchup implements Callable<Integer> {
     private static final int SEGMENT_MIB_MAX = 256;
 
     /**
-     * The check for lost messages ignores this many messages, starting at the oldest one that retention has kept.
-     * Messages are not stored exactly in send order, so retention may have deleted a few that were sent slightly later
-     * than that one.
+     * The number of oldest retained messages that the check for lost messages skips. Messages are not stored exactly in
+     * send order. Retention may therefore have deleted a few messages that were sent slightly after the oldest retained
+     * message.
      */
     private static final int ORDER_SLACK = 1000;
 

@@ -13,7 +13,11 @@ public final class PollingWaiter {
 
     private PollingWaiter() {}
 
-    /** @throws IllegalStateException if the condition does not hold within 90 seconds */
+    /**
+     * Waits until the condition holds.
+     *
+     * @throws IllegalStateException if the condition does not hold within 90 seconds
+     */
     public static void await(String what, Callable<Boolean> condition) {
         if (!waitUntil(LIMIT, condition)) {
             throw new IllegalStateException("waited " + LIMIT.toSeconds() + " s in vain: " + what);

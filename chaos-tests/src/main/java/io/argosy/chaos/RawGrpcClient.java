@@ -41,8 +41,8 @@ final class RawGrpcClient implements AutoCloseable {
     MessagingServiceBlockingStub stub() {
         Metadata headers = new Metadata();
         headers.put(CLIENT_ID, clientId);
-        // Protobuf encodes queue ID 0 like an unset field. The server needs the client's language to tell which is
-        // meant.
+        // Declare the client's language. Protobuf encodes queue ID 0 like an unset queue ID, and the server uses the
+        // language to decide which of the two the client means.
         headers.put(LANGUAGE, "JAVA");
         return anonymousStub().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
@@ -95,8 +95,8 @@ final class RawGrpcClient implements AutoCloseable {
                     offset = part.getNextOffset();
                 }
             }
-            // Stop only if the offset did not advance either: a pull from an offset that retention has deleted also
-            // returns no messages, but advances the offset.
+            // An empty response means the end of the queue only if the offset did not advance. A pull from an offset
+            // that retention has deleted is also empty, but advances the offset.
             if (messages.size() == before && offset == asked) {
                 return messages;
             }

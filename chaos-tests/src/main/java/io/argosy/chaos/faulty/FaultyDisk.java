@@ -73,8 +73,8 @@ final class FaultyDisk extends ForwardingDisk {
     }
 
     /**
-     * Fails if a read-only disk is being simulated. Called before operations that need no new space, such as a delete,
-     * which still succeed on a full disk.
+     * Throws if a read-only disk is being simulated, but not if a full disk is. Called before operations that need no
+     * new space, such as a delete.
      */
     private void beforeCut() throws IOException {
         if (fault.now().kind() == FaultKind.READ_ONLY) {

@@ -133,8 +133,8 @@ public final class GroupsRun implements Callable<Integer> {
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(tools.endpoints()).build();
                 MixedClientWorkload load = new MixedClientWorkload(checker, tools.endpoints(), folder, rate)) {
-            // Start the RocketMQ remoting client before any producer. Its consumer starts at the end of each queue
-            // unless the queue is new, so it would miss earlier messages.
+            // Start the consumer that uses RocketMQ's remoting client before any producer. That client starts reading
+            // at the end of each queue unless the queue is new, so it would miss earlier messages.
             if (readers.contains(ConsumerType.CLASSIC)) {
                 load.startRemoting(own.home());
             }
@@ -231,8 +231,8 @@ public final class GroupsRun implements Callable<Integer> {
         PollingWaiter.pause(drainedMillis + ROUTES_MILLIS + 5_000 - System.currentTimeMillis());
         Duration patience = READING.plusMillis(unread);
         boolean unused = PollingWaiter.waitUntil(patience, () -> isRead(checker, drainedMillis + ROUTES_MILLIS));
-        // Removing the broker group is rejected until consumers have committed their offsets, which they do with a
-        // delay. Retry until then.
+        // The cluster refuses to remove the broker group until consumers have committed their offsets. Consumers commit
+        // with a delay, so retry until the removal succeeds.
         ScriptResult[] last = new ScriptResult[1];
         unused = PollingWaiter.waitUntil(Duration.ofMinutes(1), () -> {
             last[0] = tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes"));

@@ -27,8 +27,8 @@ public final class ChaosHistoryChecker {
         /** The latest time at which a producer started to send any of the messages read from this queue so far. */
         private int newestBegan;
         /**
-         * The highest message ID read from this queue so far, used to detect reordering. The key is the message group
-         * for FIFO messages, and the producer for other ordered messages.
+         * The highest message ID read from this queue so far, used to detect reordering. FIFO messages are tracked per
+         * message group (ordering key), and other ordered messages per producer.
          */
         private final Map<Long, Long> newest = new HashMap<>();
     }
@@ -236,8 +236,8 @@ public final class ChaosHistoryChecker {
     }
 
     /**
-     * Returns the offsets, by queue, that the pull consumer named in the event should receive next. A consumer is
-     * identified by its process and its consumer group, because one process can consume for several groups.
+     * Returns, for each queue, the offset that a pull consumer should receive next. The event identifies the consumer
+     * by both process and consumer group, because one process can consume for several groups.
      */
     private Map<Integer, Long> at(HistoryEvent fact) {
         return readers.computeIfAbsent(fact.id() << 8 | fact.which(), first -> new HashMap<>());
@@ -303,8 +303,8 @@ public final class ChaosHistoryChecker {
             }
             Long before = read.newest.get(key);
             if (before != null && before > id) {
-                // Report the reordering only if the send was acknowledged, or if this kind of message must always be in
-                // order. Otherwise a send with an unknown outcome may have been stored late.
+                // A send with an unknown outcome may legitimately be stored late. So report the reordering only if the
+                // send was acknowledged, or if the message is of the kind ORDERED, which must be in order in any case.
                 if (sort == ChaosMessageKind.ORDERED || block.fate(i) == RecordedSendOutcome.STORED) {
                     report(GuaranteeViolation.DISORDER, text(id) + " comes after number " + (int) (long) before, id);
                 }

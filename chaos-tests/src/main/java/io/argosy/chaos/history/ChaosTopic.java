@@ -40,8 +40,8 @@ public enum ChaosTopic {
     }
 
     /**
-     * Returns the test-wide queue number for the temporary topic with the given number. Each temporary topic has
-     * exactly one queue.
+     * Returns the number by which the checker identifies the only queue of a temporary topic. Such queue numbers are
+     * unique across all topics of the test.
      */
     public static int passingPlace(int number) {
         return values().length * PLACES + number;

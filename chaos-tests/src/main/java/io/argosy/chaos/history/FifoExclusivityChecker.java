@@ -28,9 +28,9 @@ final class FifoExclusivityChecker {
     private static final long AWAY_NANOS = 10 * SECOND;
 
     /**
-     * A message that was delivered during a fault may be redelivered, but only after at least this time. The broker
-     * actually waits 30 s. This value is lower, because the client may have buffered the first delivery for a while
-     * before recording it.
+     * The minimum time between two deliveries of a message, if the first delivery happened during an injected fault.
+     * The broker actually waits 30 s. This value is lower, because the client may have buffered the first delivery for
+     * a while before recording it.
      */
     private static final long AGAIN_NANOS = 20 * SECOND;
 
@@ -137,8 +137,8 @@ final class FifoExclusivityChecker {
     }
 
     /**
-     * Returns whether {@code next} is a permitted redelivery of the message that {@code work} is processing. If so, the
-     * overlap of the two is not a violation.
+     * Returns whether the delivery {@code next} is a permitted redelivery of the same message as the earlier delivery
+     * {@code work}. If so, their processing times may overlap without violating FIFO order.
      */
     private boolean isSuperseded(ProcessingSpan work, ProcessingSpan next) {
         boolean gaveWay = work.copy.id == next.copy.id && mayRedeliver(work, next.fromNanos);

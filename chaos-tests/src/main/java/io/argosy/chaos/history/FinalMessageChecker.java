@@ -12,8 +12,8 @@ import java.util.Set;
 final class FinalMessageChecker {
 
     /**
-     * A violation is reported if a producer sent messages of one kind for longer than this time and none of them
-     * succeeded. Shorter periods of failure are normal during outages and client startup.
+     * How long all of a producer's sends of one message kind may fail before the checker reports a violation. Shorter
+     * periods of failure are normal during outages and client startup.
      */
     private static final int REFUSED_MILLIS = 60_000;
 
@@ -88,7 +88,8 @@ final class FinalMessageChecker {
                 kinds.computeIfAbsent(new ProducerAndKind(id >>> 32, block.sort(i)), first -> new SendSummary(id));
         all.fromMillis = Math.min(all.fromMillis, block.began[i]);
         all.toMillis = Math.max(all.toMillis, block.began[i]);
-        // A recalled or rolled-back message also counts as a successful send, because the broker acknowledged it first.
+        // A message that was later canceled or rolled back also counts as a successful send, because the broker had
+        // acknowledged the send.
         all.stored |= fate == RecordedSendOutcome.STORED || fate == RecordedSendOutcome.UNSURE || block.copies[i] > 0;
     }
 

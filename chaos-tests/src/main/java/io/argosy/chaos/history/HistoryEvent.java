@@ -20,7 +20,10 @@ public record HistoryEvent(
 
     /** The type of an event. See the factory methods of {@link HistoryEvent}. */
     public enum Kind {
-        /** Reserves ordinal 0, which is the value of a file slot that has not been written yet. */
+        /**
+         * Not a real event. This constant takes ordinal 0, so that the unwritten (zero) bytes of a history file are not
+         * read as an event.
+         */
         NOTHING,
         SENT,
         STORED,
@@ -48,9 +51,9 @@ public record HistoryEvent(
     // ---- producers
 
     /**
-     * Returns the event that a send has started.
+     * Creates an event that records the start of a send.
      *
-     * @param tag the number of the message group or of the atomic send
+     * @param tag the number that identifies the message's FIFO message group or its atomic send
      * @param dueMillis the delivery time, or 0 if the message is not delayed
      */
     public static HistoryEvent sent(long id, ChaosMessageKind sort, long tag, long nowNanos, long dueMillis) {
@@ -108,17 +111,20 @@ public record HistoryEvent(
         return new HistoryEvent(Kind.DELIVERED, group.ordinal(), -1, id, -1, askedNanos, nowNanos, nowMillis);
     }
 
-    /** Returns the event that a consumer is about to acknowledge a message. */
+    /** Creates an event that records that a consumer is about to acknowledge a message. */
     public static HistoryEvent acknowledging(ChaosConsumerGroup group, long id, long nowNanos) {
         return new HistoryEvent(Kind.ACKNOWLEDGING, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
     }
 
-    /** Returns the event that the broker confirmed a consumer's acknowledgement. */
+    /** Creates an event that records the broker's confirmation of a consumer's acknowledgement. */
     public static HistoryEvent acknowledged(ChaosConsumerGroup group, long id, long beganNanos, long nowNanos) {
         return new HistoryEvent(Kind.ACKNOWLEDGED, group.ordinal(), -1, id, -1, beganNanos, nowNanos, 0);
     }
 
-    /** Returns the event that a consumer is about to nack a message, or that an operator has revoked the delivery. */
+    /**
+     * Creates an event that records a failed delivery: a consumer is about to nack the message, or an operator has
+     * taken the message away from the consumer.
+     */
     public static HistoryEvent failed(ChaosConsumerGroup group, long id, long nowNanos) {
         return new HistoryEvent(Kind.FAILED, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
     }
@@ -135,7 +141,7 @@ public record HistoryEvent(
         };
     }
 
-    /** Returns the event that a pull consumer starts reading a queue at an offset. */
+    /** Creates an event that records the offset at which a pull consumer starts reading a queue. */
     public static HistoryEvent begins(ChaosConsumerGroup group, long reader, int place, long offset) {
         return new HistoryEvent(Kind.BEGINS, group.ordinal(), place, reader, offset, 0, 0, 0);
     }
@@ -148,12 +154,12 @@ public record HistoryEvent(
         return new HistoryEvent(Kind.POLLED, group.ordinal(), place, reader, offset, 0, 0, 0);
     }
 
-    /** Returns the event that the broker confirmed an offset commit. */
+    /** Creates an event that records an offset commit that the broker has confirmed. */
     public static HistoryEvent committed(ChaosConsumerGroup group, int place, long offset, long nowNanos) {
         return new HistoryEvent(Kind.COMMITTED, group.ordinal(), place, -1, offset, 0, nowNanos, 0);
     }
 
-    /** Returns the event that the broker told a consumer group to resume at an offset. */
+    /** Creates an event that records the offset at which the broker told a consumer group to resume. */
     public static HistoryEvent resumed(ChaosConsumerGroup group, int place, long offset, long askedNanos) {
         return new HistoryEvent(Kind.RESUMED, group.ordinal(), place, -1, offset, askedNanos, 0, 0);
     }
@@ -168,12 +174,12 @@ public record HistoryEvent(
         return new HistoryEvent(Kind.FOUND, 0, place, id, offset, 0, 0, 0);
     }
 
-    /** Returns the event that a message was found in a consumer group's dead-letter queue. */
+    /** Creates an event that records a message found in a consumer group's dead-letter queue. */
     public static HistoryEvent deadLettered(ChaosConsumerGroup group, long id) {
         return new HistoryEvent(Kind.LETTER, group.ordinal(), -1, id, -1, 0, 0, 0);
     }
 
-    /** Returns the event that a received message had a corrupt body. */
+    /** Creates an event that records a received message with a corrupt body. */
     public static HistoryEvent corrupt(int place, long offset) {
         return new HistoryEvent(Kind.BROKEN, 0, place, -1, offset, 0, 0, 0);
     }

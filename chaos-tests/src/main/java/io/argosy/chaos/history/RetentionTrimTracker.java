@@ -25,8 +25,8 @@ final class RetentionTrimTracker {
     }
 
     /**
-     * Notes a message that the test found when it read all queues at the end. Retention deletes a queue's oldest
-     * messages first. The oldest remaining message therefore shows how late the deleted ones can have been sent.
+     * Records a message that the test found when it read all queues at the end. If it is the oldest message that
+     * retention has left in its queue, it gives an upper bound on the send times of the deleted messages.
      */
     void found(int place, long offset, Block block, int i) {
         if (begins.getOrDefault(place, -1L) == offset) {

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 public final class ClusterLinkProxies implements AutoCloseable {
 
     /**
-     * A placeholder for the sending replica's ID. It identifies the one proxy through which all existing replicas reach
-     * a replica that was added later.
+     * A pseudo replica ID that means "any existing replica" as the source of a link. When a replica is added, all
+     * existing replicas reach it through one shared proxy, which is registered under this ID.
      */
     private static final int EARLIER = 0;
 

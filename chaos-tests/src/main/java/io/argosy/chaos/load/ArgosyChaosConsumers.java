@@ -162,8 +162,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     }
 
     /**
-     * Acknowledges a message and sends a copy to the results topic in one atomic operation. Occasionally sleeps first
-     * until the message's lease has expired, so that a second consumer processes the same message.
+     * Acknowledges a message and sends a copy to the results topic in one atomic operation. Occasionally sleeps first,
+     * until the broker may redeliver the message, so that two consumers compete to process it.
      */
     private static void process(Producer producer, ReceivedMessage message, Random random) {
         if (random.nextInt(500) == 0) {
@@ -220,8 +220,9 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                         consumer.subscribe(ChaosTopic.MAIN.title());
                         subscribed = true;
                     }
-                    // The checker needs a time no later than the consumer's request for its committed offsets. That
-                    // request may have been sent during the previous poll, so use the start of that poll.
+                    // Record when the consumer asked the broker for its committed offsets. The exact time is unknown,
+                    // and the checker needs a lower bound. The request may have been sent during the previous poll, so
+                    // use the start of that poll.
                     resuming.askedNanos = polledNanos;
                     polledNanos = System.nanoTime();
                     got(ChaosConsumerGroup.SHARED, consumer.poll(POLL));

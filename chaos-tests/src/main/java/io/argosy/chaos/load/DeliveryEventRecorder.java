@@ -14,9 +14,9 @@ import java.util.concurrent.ThreadLocalRandom;
 final class DeliveryEventRecorder {
 
     /**
-     * The time that a deliberately slow consumer spends on one message. The broker redelivers a message if it suspects
-     * that the delivery was lost. This time is longer than the broker waits for that, to test that slow processing is
-     * not mistaken for a loss.
+     * The time that a deliberately slow consumer spends on one message. It exceeds the timeout after which the broker
+     * redelivers a message that seems lost in transit. This tests that the broker does not mistake slow processing for
+     * such a loss.
      */
     private static final int LONG_MILLIS = 40_000;
 

@@ -28,8 +28,8 @@ final class RocketMqChaosConsumers implements AutoCloseable {
     private static final Duration INVISIBLE = Duration.ofSeconds(30);
 
     /**
-     * If a received batch is older than this, the consumer skips its remaining messages. The limit is well below the
-     * time after which the broker redelivers them to other consumers.
+     * How long after receiving a batch the consumer may still process its messages; after that it skips the rest. This
+     * is well below the time after which the broker redelivers the messages to other consumers.
      */
     private static final long FRESH_NANOS = Duration.ofSeconds(15).toNanos();
 

@@ -4,21 +4,30 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.OptionalLong;
 
-/** The requests that clients made for one message, with their wall-clock times. Thread-safe. */
+/**
+ * The history of one test message: when clients sent it, committed, rolled back or canceled it, and acknowledged it.
+ * Times are wall-clock times. Thread-safe.
+ */
 final class RecordedMessage {
 
-    /** Says how the message is sent, and how the producer resolves it. */
+    /**
+     * The type of a test message (normal, delayed or transactional), and what the producer does with it after sending
+     * it.
+     */
     enum Kind {
         NORMAL,
-        /** A delayed message that is due before any restore. */
+        /** A delayed message whose delivery time comes before the test restores the cluster from its backup. */
         DUE_SOON,
-        /** A delayed message that is due long after the run, and that the producer may recall. */
+        /** A delayed message whose delivery time is long after the test ends. The producer may cancel it. */
         DUE_TOMORROW,
         COMMITTED,
         ROLLED_BACK
     }
 
-    /** When the first attempt of a request began, and when an attempt first succeeded. */
+    /**
+     * The times of one client request, which may have been retried: when it was first sent, and when it first
+     * succeeded.
+     */
     static final class Request {
         private long beganMillis = Long.MAX_VALUE;
         private long succeededMillis = Long.MAX_VALUE;
@@ -31,12 +40,18 @@ final class RecordedMessage {
             succeededMillis = Math.min(succeededMillis, millis);
         }
 
-        /** Returns whether a restore to the time may contain the effect of the request. */
+        /**
+         * Returns whether this request had been sent by the given time. If so, a backup restored to that time may
+         * contain the request's effect.
+         */
         synchronized boolean beganBy(long millis) {
             return beganMillis <= millis;
         }
 
-        /** Returns whether a restore to the time must contain the effect of the request. */
+        /**
+         * Returns whether this request had succeeded by the given time. If so, a backup restored to that time must
+         * contain the request's effect.
+         */
         synchronized boolean succeededBy(long millis) {
             return succeededMillis <= millis;
         }
@@ -46,10 +61,10 @@ final class RecordedMessage {
     final Kind kind;
     final Request send = new Request();
 
-    /** The commit, rollback or recall. */
+    /** The request that commits or rolls back a transactional message, or cancels a delayed message. */
     final Request resolution = new Request();
 
-    /** The consumer's acknowledgement. */
+    /** The request with which the consumer acknowledged the message. */
     final Request ack = new Request();
 
     private long offset;
@@ -65,7 +80,10 @@ final class RecordedMessage {
         return ("message " + id + ";").repeat(1 + (int) (id % 50)).getBytes(UTF_8);
     }
 
-    /** Records the queue offset that a send receipt or a delivery named. The first one counts. */
+    /**
+     * Records that a client learned this message's queue offset, from a send response or a delivery. Only the earliest
+     * such observation is kept.
+     */
     synchronized void sawOffset(long queueOffset, long millis) {
         if (millis < offsetKnownMillis) {
             offset = queueOffset;
@@ -73,7 +91,7 @@ final class RecordedMessage {
         }
     }
 
-    /** Returns the queue offset if a client had seen it by the given time. */
+    /** Returns this message's queue offset, or empty if no client had learned the offset by the given time. */
     synchronized OptionalLong offsetAt(long millis) {
         return offsetKnownMillis <= millis ? OptionalLong.of(offset) : OptionalLong.empty();
     }

@@ -33,8 +33,9 @@ import org.apache.rocketmq.client.java.impl.producer.SendReceiptImpl;
 import org.apache.rocketmq.client.java.message.MessageViewImpl;
 
 /**
- * Sends normal, delayed and transactional messages and consumes them with the RocketMQ gRPC client, and records when
- * each request began and succeeded. The key of a message is its ID.
+ * The client workload of the backup and restore test. It sends and consumes normal, delayed and transactional messages
+ * with the RocketMQ gRPC client, and records when each request began and succeeded. Each message carries its test ID as
+ * its key.
  */
 final class RecordingWorkload implements AutoCloseable {
 
@@ -47,7 +48,10 @@ final class RecordingWorkload implements AutoCloseable {
     private static final int PAUSE_MILLIS_MAX = 3_000;
     private static final Duration INVISIBLE = Duration.ofSeconds(10);
 
-    /** Limits the messages that stay delayed or open, because the broker lists at most 1,000 of each. */
+    /**
+     * The maximum number of messages that the test deliberately leaves delayed or in an open transaction. The test
+     * lists them later, and the broker lists at most 1,000 of each kind.
+     */
     private static final int UNRESOLVED_MAX = 200;
 
     private final Map<Long, RecordedMessage> history = new ConcurrentHashMap<>();
@@ -59,11 +63,12 @@ final class RecordingWorkload implements AutoCloseable {
     private final SimpleConsumer consumer;
     private int unresolved;
 
-    /** @param rate the messages per second while the broker group responds */
+    /** @param rate the number of messages to send per second, as long as the brokers respond */
     RecordingWorkload(String endpoints, int rate, SplittableRandom random) throws ClientException {
         this.random = random;
         RocketMqClientFactory clients = new RocketMqClientFactory(endpoints, false);
-        // Only recorded requests may resolve a transaction.
+        // Answer the broker's transaction status checks with UNKNOWN, so that a transaction ends only through a commit
+        // or rollback that this test has recorded.
         producer = clients.transactionProducer(TOPIC, message -> TransactionResolution.UNKNOWN);
         consumer = clients.simpleConsumer(GROUP, TOPIC, Duration.ofSeconds(1));
         var unused = threads.scheduleWithFixedDelay(this::sendNext, 0, 1_000_000 / rate, MICROSECONDS);
@@ -120,7 +125,10 @@ final class RecordingWorkload implements AutoCloseable {
         });
     }
 
-    /** Sends the message, and returns the request that commits, rolls back or recalls it. */
+    /**
+     * Sends the message. Returns an action that commits or rolls back a transactional message, cancels a delayed
+     * message, and does nothing for a normal message.
+     */
     private Callable<Object> send(RecordedMessage message, int delayMillis) throws ClientException {
         MessageBuilder builder = PROVIDER.newMessageBuilder()
                 .setTopic(TOPIC)
@@ -168,10 +176,11 @@ final class RecordingWorkload implements AutoCloseable {
         for (MessageView view : received) {
             RecordedMessage message = history.get(idOf(view.getKeys()));
             if (message == null) {
-                continue; // The checker finds this message in its queue, and reports that it was never sent.
+                continue; // Unknown message. The final check finds it in its queue and reports it as never sent.
             }
             message.sawOffset(((MessageViewImpl) view).getOffset(), System.currentTimeMillis());
-            // Some messages stay in flight, so that the consumer group's progress is more than one offset per queue.
+            // Leave every tenth message unacknowledged on its first delivery. The backup must then restore individual
+            // unacknowledged messages, and not just one committed offset per queue.
             if (message.id % 10 != 0 || view.getDeliveryAttempt() > 1) {
                 message.ack.began(System.currentTimeMillis());
                 var unused = consumer.ackAsync(view).whenComplete((nothing, failure) -> {
@@ -185,7 +194,10 @@ final class RecordingWorkload implements AutoCloseable {
         }
     }
 
-    /** Makes a request. A failure is expected while the leader is down, and leaves the outcome unknown. */
+    /**
+     * Runs a client call and records when it began and succeeded. Returns empty if the call fails, which is expected
+     * while the leader is down; the call's outcome is then unknown.
+     */
     private <T> Optional<T> record(Request request, Callable<T> call) {
         request.began(System.currentTimeMillis());
         try {
@@ -198,7 +210,7 @@ final class RecordingWorkload implements AutoCloseable {
         }
     }
 
-    /** Stops the clients, so that no retry reaches a restored broker group. */
+    /** Stops the clients, so that none of their retries can reach the brokers after the restore from the backup. */
     @Override
     public void close() throws IOException {
         threads.shutdownNow();

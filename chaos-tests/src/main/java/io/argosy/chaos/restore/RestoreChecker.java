@@ -14,15 +14,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Compares a restored broker group with the recorded history at the restored time. A request that had succeeded by then
- * must have its effect, and a request that began later must have none. A request that was in flight or had failed may
- * have either result.
+ * Checks a broker group that was restored from a backup to a point in time, against the requests that clients recorded.
+ * A request that had succeeded by that time must have taken effect. A request that began later must not have. For a
+ * request that was in flight or had failed, either is allowed.
  */
 final class RestoreChecker {
 
     record Violation(GuaranteeViolation kind, long id, String detail) {}
 
-    /** The facts that the history determines. A run in which one of them never occurs has not tested that fact. */
+    /**
+     * The kinds of expectation about a restored message that can be derived from the clients' recorded requests. If a
+     * test run never produces one of these kinds, that case was not tested.
+     */
     enum Fact {
         QUEUED,
         SENT_LATER,
@@ -33,7 +36,11 @@ final class RestoreChecker {
         UNCONSUMED
     }
 
-    /** @param checked the number of messages for which the history determined each fact */
+    /**
+     * The result of checking one restore from a backup.
+     *
+     * @param checked for each kind of expectation, the number of messages that were checked against it
+     */
     record Result(List<Violation> violations, Map<Fact, Long> checked) {}
 
     private enum Place {
@@ -126,7 +133,8 @@ final class RestoreChecker {
         if (message.resolution.beganBy(timeMillis)) {
             allowed.add(message.kind == Kind.COMMITTED ? Place.QUEUED : Place.ABSENT);
         }
-        // A delivery proves that the send and the commit took effect, even if their responses were lost.
+        // If a client had seen the message's queue offset by the restore point, the message must be in a queue. This
+        // holds even if the responses to the send and the commit were lost.
         if (message.offsetAt(timeMillis).isPresent()) {
             allowed.retainAll(Set.of(Place.QUEUED));
         }

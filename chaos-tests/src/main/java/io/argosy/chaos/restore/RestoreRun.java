@@ -37,8 +37,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Runs scenario S16. The seed determines the messages, the pauses between the kills, and the restored times. Each
- * restore takes over the backup from the previous one, and the name server keeps running throughout.
+ * The chaos test for backup and restore (scenario S16). It kills leaders under load, and then restores the cluster to
+ * several points in time. The seed determines the messages, the pauses between the kills, and those points in time.
+ * Each restored cluster takes over writing the backup from the previous cluster. The name server keeps running
+ * throughout.
  */
 @Command(name = "restore", mixinStandardHelpOptions = true)
 public final class RestoreRun implements Callable<Integer> {
@@ -119,7 +121,10 @@ public final class RestoreRun implements Callable<Integer> {
         print("the backup is running");
     }
 
-    /** Kills leaders and finally all replicas, and returns the times to restore: one from each third of the load. */
+    /**
+     * Kills the leader repeatedly while clients are sending, and finally kills all replicas. Returns three random
+     * points in time to restore to, one from each third of that period.
+     */
     private List<Long> killUnderLoad(ProcessCluster cluster, RecordingWorkload load, SplittableRandom random) {
         List<Double> fractions = new ArrayList<>();
         for (int i = 0; i < RESTORES; i++) {
@@ -150,7 +155,8 @@ public final class RestoreRun implements Callable<Integer> {
 
     private void restore(ProcessCluster cluster, ProcessCluster restoring) {
         IntStream.rangeClosed(1, cluster.nodes()).forEach(cluster::wipe);
-        // The script waits for the client ports, which open only after the promotion.
+        // Run the start script in the background. It waits for the client ports, and restored replicas open those only
+        // after the "backup promote" command below.
         CompletableFuture<String> started = CompletableFuture.supplyAsync(() -> restoring.script("restart", "all"));
         try {
             PollingWaiter.await("the replicas start", () -> started.isDone() || cluster.isAlive(1));

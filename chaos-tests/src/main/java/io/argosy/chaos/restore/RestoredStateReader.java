@@ -29,7 +29,10 @@ import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageView;
 
-/** Reads the queues and waiting messages of a restored broker group, and consumes the rest of its consumer group. */
+/**
+ * Reads the state of a broker group after a restore from a backup: its queues, delayed messages and open transactions.
+ * Also consumes the messages that the test's consumer group has not acknowledged yet.
+ */
 final class RestoredStateReader {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -48,7 +51,8 @@ final class RestoredStateReader {
         try (ReplicaAdminConnections admin = new ReplicaAdminConnections()) {
             List<TimerInfo> timers = new ArrayList<>();
             long soonMillis = System.currentTimeMillis() + TIMEOUT.toMillis();
-            // The checker reports a due message that is still waiting after the timeout.
+            // Wait until all delayed messages that are due have entered their queues. Ignore a timeout, because the
+            // checker later reports any that have not.
             boolean unused = PollingWaiter.waitUntil(TIMEOUT, () -> {
                 timers.clear();
                 timers.addAll(admin.of(cluster, leader)
@@ -90,7 +94,10 @@ final class RestoredStateReader {
         return messages;
     }
 
-    /** Consumes until the consumer group has no lag. The checker reports the messages that are missing after the timeout. */
+    /**
+     * Consumes messages until the test's consumer group has no lag, and returns their IDs. Gives up after a timeout;
+     * the checker then reports the missing messages.
+     */
     private static Set<Long> consumeRest(ProcessCluster cluster, int leader) throws ClientException, IOException {
         Set<Long> delivered = new HashSet<>();
         try (SimpleConsumer consumer = new RocketMqClientFactory(cluster.endpoints(), false)

@@ -1,7 +1,8 @@
 /**
- * Chaos scenario S16: leaders are killed while the backup runs, all data directories are deleted, and the broker group
- * is restored to three random times. Clients and brokers share one clock, so the times at which a request began and
- * succeeded bound the time of its log entry.
+ * The chaos test for backup and restore (scenario S16). It kills leaders while the backup runs, deletes all data
+ * directories, and restores the broker group to three random points in time. Clients and brokers share one clock. The
+ * timestamp of a request's log entry therefore lies between the times at which the client saw the request begin and
+ * succeed.
  */
 @NullMarked
 package io.argosy.chaos.restore;

@@ -46,9 +46,8 @@ final class ChaosRunExecutor {
     private static final Duration START = Duration.ofMinutes(5);
 
     /**
-     * The consumer lag that the test regards as normal, expressed as the number of seconds in which the producers send
-     * that many messages. Some lag is expected, because some messages are delayed and others wait behind a failed
-     * message.
+     * The consumer lag that the test regards as normal, in seconds' worth of sent messages. Some lag is expected,
+     * because some messages are delayed and others wait behind a failed message.
      */
     private static final long NORMAL_LAG_SECONDS = 8;
 
@@ -81,8 +80,8 @@ final class ChaosRunExecutor {
     /** The IDs of the replicas currently in the Raft group. Some injected faults add or remove replicas. */
     private final ClusterMembers members;
     /**
-     * The description of a test failure that this class found itself, such as replicas serving different messages.
-     * Violations in the clients' recorded events are reported separately.
+     * The description of a failure that this class detected directly, such as replicas serving different messages;
+     * empty if there is none. Failures that the history checker finds in the clients' events are reported separately.
      */
     private Optional<String> wrong = Optional.empty();
 

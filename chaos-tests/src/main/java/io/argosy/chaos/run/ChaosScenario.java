@@ -160,8 +160,8 @@ enum ChaosScenario {
     }
 
     /**
-     * Returns the extra pause between two faults. During the pause, the broker can ask consumers which messages reached
-     * them, and redeliver the others.
+     * Returns the extra pause between two faults. It gives the broker time to ask consumers which messages they
+     * received, and to redeliver those that were lost in transit.
      */
     long calmMillis() {
         return this == S13 || this == S14 ? 8_000 : 0;
@@ -250,9 +250,9 @@ enum ChaosScenario {
     }
 
     /**
-     * Returns the step, if any, to run after all faults. The upgrade scenario (S9) ends by upgrading all replicas, so
-     * that the test need not wait for Argosy's first release. That release takes three hours to redeliver a message
-     * that was lost on its way to a consumer.
+     * Returns the step, if any, to run after all faults. The upgrade scenario (S9) ends by upgrading all replicas.
+     * Argosy's first release takes three hours to redeliver a message that was lost in transit, and the test cannot
+     * wait that long.
      */
     Optional<ChaosFault> last(ProcessCluster now) {
         return this == S9

@@ -95,7 +95,7 @@ final class ChaosTextReport {
                 .orElse("");
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // This module lacks Error Prone's FormatMethod annotation.
+    @SuppressWarnings("AnnotateFormatMethod") // Suppressed because Error Prone's FormatMethod annotation is not on this module's class path.
     private void printf(String format, Object... arguments) {
         out.printf(Locale.ROOT, format, arguments);
     }

@@ -41,8 +41,8 @@ final class CompoundFaults {
                 context.clients().setPaused(true);
                 try {
                     context.cluster().kill(leader);
-                    // Reset the connections between replicas, so that the proxies drop the bytes that they held back
-                    // from the killed leader.
+                    // The network proxies still hold bytes that the killed leader had sent. Reset the connections
+                    // between replicas, so that those bytes are never delivered.
                     int unused = context.links().resetPeers();
                     ways.forEach(Direction::heal);
                     if (!PollingWaiter.waitUntil(

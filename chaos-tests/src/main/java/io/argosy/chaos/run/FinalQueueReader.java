@@ -168,8 +168,8 @@ final class FinalQueueReader implements AutoCloseable {
     private List<QueueRef> queuesOf(String topic) {
         try {
             List<QueueRef> queues = client.queues(topic);
-            // With topic auto-creation, even a topic that does not exist yet has queues in its route. Reading an offset
-            // throws for such a topic.
+            // Check that the topic exists by reading an offset, which throws if it does not. The route cannot tell:
+            // with topic auto-creation, it lists queues even for a topic that does not exist yet.
             long unused = reader.beginningOffset(queues.get(0));
             return queues;
         } catch (ArgosyException.Refused unknown) {

@@ -107,7 +107,7 @@ public final class ResultTable {
 
     private static long anomalies(JsonNode run, GuaranteeViolation... kinds) {
         return Arrays.stream(kinds)
-                // Files from earlier versions lack some anomaly kinds.
+                // Count a missing field as 0, because result files from earlier versions lack some kinds of anomaly.
                 .mapToLong(kind -> run.get("anomalies").path(kind.name()).asLong())
                 .sum();
     }

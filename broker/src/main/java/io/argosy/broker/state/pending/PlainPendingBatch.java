@@ -14,7 +14,7 @@ final class PlainPendingBatch implements PendingMessageBatch {
     private final StorePendingMessages hold;
     private final PublishBatch batch;
     private final ByteBuffer payload;
-    /** The start position of each message, followed by the end position of the last one. */
+    /** The byte position at which each message starts, followed by the position at which the last message ends. */
     private final int[] positions;
 
     PlainPendingBatch(StorePendingMessages hold) {

@@ -16,7 +16,10 @@ import java.util.OptionalLong;
  */
 public record TicketNumbering(List<Skip> skips) {
 
-    /** The numbering of a broker group that was never restored. */
+    /**
+     * The numbering of a broker group that was never restored from a backup: clients see the stored message IDs
+     * unchanged.
+     */
     public static final TicketNumbering UNCHANGED = new TicketNumbering(List.of());
 
     /**
@@ -48,8 +51,8 @@ public record TicketNumbering(List<Skip> skips) {
     }
 
     /**
-     * Converts a client's ID (ticket) of a delayed or transactional message into the stored ID. Returns empty if the ID
-     * was issued in a part of the history that a restore has discarded.
+     * Converts the ID (ticket) by which a client knows a delayed or transactional message into the stored ID. Returns
+     * empty if a restore from a backup has discarded the log entry that the ID refers to.
      */
     public OptionalLong fromClient(long clientTicket) {
         long ticket = clientTicket;

@@ -58,8 +58,8 @@ public final class CompactBatchApplier implements CommandApplier {
     private static final int ENTRY_ROWS_MAX = 1 << 17;
 
     /**
-     * The marker for a rejected batch, which the deduplication state stores in place of an offset. A batch is rejected
-     * if its ordering keys hash to another queue.
+     * The value that is remembered in place of an offset for a rejected batch, so that retries are rejected too. A
+     * batch is rejected if its ordering keys hash to another queue.
      */
     private static final long MISPLACED = -1;
 
@@ -272,9 +272,9 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     /**
-     * Returns the message id counter to record for the batch's producer and queue: the newer of the recorded counter
-     * and the batch's own. The batch's counter can be the older one if the producer first built the batch for another
-     * queue.
+     * Returns the newest message id counter of this batch's producer and queue. (Each message id contains a counter
+     * that the producer increments.) The result is the batch's own counter, unless a newer one is already recorded.
+     * That can happen if the producer first built the batch for another queue.
      */
     private int newestId(CompactBatch batch, int row) {
         ProducerSequenceTable sequences = producers.sequences();

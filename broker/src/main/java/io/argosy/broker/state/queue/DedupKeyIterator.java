@@ -41,8 +41,8 @@ final class DedupKeyIterator {
     }
 
     /**
-     * Returns one iterator for each target queue of an atomic send, which publishes one batch across several queues.
-     * Each iterator covers the messages for its queue.
+     * Splits an atomic send, which publishes one batch across several queues, by target queue. Returns one iterator per
+     * queue, over the deduplication keys of the messages for that queue.
      */
     static List<DedupKeyIterator> of(PublishBatch batch, List<QueueTarget> places) {
         List<DedupKeyIterator> all = new ArrayList<>(places.size());

@@ -18,8 +18,8 @@ final class DeduplicationWindow {
     private static final int TABLE_MIN = 1 << 8;
 
     /**
-     * The mask at which record numbers wrap around. A hash table slot stores a record number plus one, because 0 marks
-     * a free slot. The mask keeps that sum from overflowing to 0.
+     * The bit mask at which the sequence numbers of remembered message ids wrap around. A hash table slot stores such a
+     * number plus one, because 0 marks a free slot. The mask keeps that sum from overflowing to 0.
      */
     private static final int NUMBER_MASK = 0x7fff_ffff;
 

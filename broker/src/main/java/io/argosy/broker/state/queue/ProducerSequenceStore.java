@@ -50,8 +50,9 @@ final class ProducerSequenceStore {
     private final int entryRowsMax;
 
     /**
-     * The reference count of each multi-queue log entry's stored row, by log index. A batch in the entry counts while
-     * it is its producer's latest for its queue. The row is deleted when the count reaches 0.
+     * Reference counts of stored deduplication rows, by log index. All batches of a multi-queue log entry share one
+     * such row. Each batch holds a reference until its producer writes a newer batch to the same queue, or until it is
+     * evicted. The row is deleted when the count reaches 0.
      */
     private final Map<Long, int[]> references = new HashMap<>();
 
@@ -128,7 +129,7 @@ final class ProducerSequenceStore {
         }
     }
 
-    /** Returns the in-memory table, which callers must not modify. */
+    /** Returns the in-memory table of each producer's latest batch per queue. Callers must not modify it. */
     ProducerSequenceTable sequences() {
         return sequences;
     }
@@ -208,8 +209,9 @@ final class ProducerSequenceStore {
             references.computeIfAbsent(entry, first -> new int[1])[0]++;
         }
         int old = sequences.find(producer, topicId, queueId);
-        // Release the stored row of the producer's previous batch. Skip this if neither batch shares its row with other
-        // batches, because the new row then overwrites the old one.
+        // The previous batch of this producer and queue no longer needs its stored row, so release that row. This is
+        // unnecessary if the old and the new batch each have a row to themselves: the new row then overwrites the old
+        // one.
         if (old >= 0 && !(isSingle && sequences.entryRow(old) == ProducerSequenceTable.NO_ENTRY_ROW)) {
             release(old);
         }
@@ -233,9 +235,11 @@ final class ProducerSequenceStore {
     }
 
     /**
-     * Forgets one producer batch. The batches of a multi-queue log entry share a stored row, so the caller must evict
-     * all of them or none. Evicting by topic does that, because they all have the same topic. So does evicting the
-     * batches without a message ID counter, because they all have one.
+     * Forgets the latest batch of one producer and queue.
+     *
+     * <p>The batches of a multi-queue log entry share a stored row, so the caller must evict all of them or none.
+     * Evicting a whole topic meets this rule, because an entry has only one topic. Evicting all batches that lack a
+     * message ID counter also meets it, because the batches of such an entry always have a counter.
      */
     void evict(int row) {
         release(row);

@@ -16,9 +16,8 @@ final class ProducerSequenceTable {
     static final long ID_UNKNOWN = Long.MIN_VALUE;
 
     /**
-     * The value used instead of a log index for a batch that is not part of a multi-queue log entry.
-     * {@link ProducerSequenceStore} persists such a batch in its own row, whereas the batches of a multi-queue entry
-     * share one.
+     * Marks a batch that has a log entry to itself. For other batches, this table records the index of the log entry
+     * that they share, because {@link ProducerSequenceStore} persists them together under that index.
      */
     static final long NO_ENTRY_ROW = 0;
 
@@ -94,8 +93,9 @@ final class ProducerSequenceTable {
     }
 
     /**
-     * Returns the newest counter seen in the message ids of this row's producer and queue, or {@link #ID_UNKNOWN}. A
-     * batch with a newer counter is never a duplicate.
+     * Returns the highest message id counter that this row's producer has sent to this row's queue, or
+     * {@link #ID_UNKNOWN}. Each message id contains a counter that the producer increments, so a batch with a newer
+     * counter is never a duplicate.
      */
     long idCounter(int row) {
         return idCounters[row];

@@ -65,14 +65,14 @@ public final class PublishApplier implements CommandApplier {
     private final FeatureLevel features;
     private DeduplicationWindow recent;
 
-    // The hashes of new message ids from the log entries that are being applied, to be persisted as one row for
-    // deduplication. The class comment specifies the layout.
+    // A buffer for the hashes of new message ids in the log entries that are being applied. It is written to the store
+    // as one row, so that deduplication survives a restart. The class comment specifies the layout.
     private ByteBuffer ids = ByteBuffer.allocate(4096);
     private long runKey;
 
-    // The number of log entries whose message IDs have been added to the deduplication window since startup. About once
-    // a second, this count is noted together with the current store key. Once that many entries have left the window,
-    // the keys up to the noted one can be deleted.
+    // The number of log entries whose message IDs have entered the deduplication window since startup. It is used to
+    // find persisted IDs that are no longer needed. About once a second, this count is saved together with the newest
+    // store key. When the window has evicted that many entries, all keys up to the saved key can be deleted.
     private long entriesSeen;
     private final ArrayDeque<KeyRangeMark> marks = new ArrayDeque<>();
 
@@ -222,8 +222,9 @@ public final class PublishApplier implements CommandApplier {
     }
 
     /**
-     * Checks each message of a batch against the recently published ids, and returns the number of duplicates. For each
-     * message, {@link #duplicate} is set to whether it is one, and {@link #offsets} to its new or original offset.
+     * Checks each message of a batch against the recently published ids, and returns the number of duplicates. Fills
+     * two arrays with one element per message. {@link #duplicate} says whether the message is a duplicate.
+     * {@link #offsets} holds the message's new offset or, for a duplicate, the offset of the original.
      */
     private int findDuplicates(long logIndex, PublishBatch batch, int queueId, long base, long timeMillis) {
         if (batch.clientHashHigh() == 0 && batch.clientHashLow() == 0) {
@@ -250,9 +251,9 @@ public final class PublishApplier implements CommandApplier {
             hashes.next();
             duplicate[i] = recent.find(hashes.high(), hashes.low());
             if (duplicate[i]) {
-                // A duplicate reports the original's position. That is a queue offset for an ordinary message, and an
-                // ID for a delayed or transactional one. If the duplicate and the original are of different kinds,
-                // report 0. The client would otherwise mistake one kind of number for the other.
+                // For a duplicate, return the original message's queue offset, or the original's ID if it is delayed or
+                // transactional. Return 0 if only one of the two messages is delayed or transactional, because the
+                // client would mistake an offset for an ID or vice versa.
                 offsets[i] = (recent.foundQueueId() == WAITING) == (queueId == WAITING) ? recent.foundOffset() : 0;
                 duplicates++;
             } else {

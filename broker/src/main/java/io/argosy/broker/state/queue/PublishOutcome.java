@@ -6,7 +6,10 @@ package io.argosy.broker.state.queue;
  */
 public sealed interface PublishOutcome {
 
-    /** Returns the queue offset of a message, whether this entry or an earlier one stored it. */
+    /**
+     * Returns the queue offset of the message at the given position in the log entry. For a duplicate, returns the
+     * offset of the original message.
+     */
     default long offset(int ordinal) {
         throw new IllegalStateException("nothing was stored");
     }

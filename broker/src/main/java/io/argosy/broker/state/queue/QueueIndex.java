@@ -59,8 +59,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
 
     /**
-     * The latest trim (deletion of old messages) that the applier thread has processed. Readers see a trim only after
-     * all messages that it covers have become visible, so this field may be ahead of {@link #trim}.
+     * The boundary up to which retention has deleted messages, as the applier thread sees it. Readers use {@link #trim}
+     * instead, which is updated later, once all messages below the boundary have become visible.
      */
     private TrimPoint sequencedTrim;
 
@@ -356,8 +356,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Visits the rows that start in [from, to), until the visitor returns false. */
     private void scanRows(int topicId, int queueId, long from, long to, Predicate<QueueIndexRow> visitor) {
-        // Read the queue's in-memory row before scanning the store. In the opposite order, a row that is concurrently
-        // moved from memory to the store could be missed.
+        // The queue's newest index row may still be buffered in memory. Read that buffer before scanning the store, or
+        // a row that is concurrently moved from the buffer to the store could be missed.
         Optional<QueueIndexRow> open =
                 buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
         long storedTo = open.map(QueueIndexRow::baseOffset).orElse(to);
@@ -509,7 +509,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return base;
     }
 
-    /** Returns the offset that the next message of the queue will get. */
+    /** Returns the offset that the next message appended to the queue will get. */
     public long nextOffset(TopicView topic, int queueId) {
         TopicOffsets slots = offsetsOf(topic);
         if (slots.next[queueId] == UNKNOWN) {
@@ -541,8 +541,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         TrimLog command = TrimLog.decode(payload);
-        // Cap the deletion at the index of the TRIM_LOG command itself, so that it cannot delete messages that are
-        // stored after it.
+        // Delete the log no further than this TRIM_LOG command's own index, so that messages stored after the command
+        // are never deleted.
         long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, Math.min(command.upToIndex(), entry.index()));
         trimListener.trimmed(sequencedTrim.logIndex, upTo, entryTimeMillis);
         long expiryMillis = expirySuspended.test(entryTimeMillis) ? sequencedTrim.timeMillis : entryTimeMillis;
@@ -575,13 +575,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     @Override
     public void visible() {
-        buffer.publish(); // Rows must be visible before the offsets that refer to them.
+        buffer.publish(); // Make the new index rows visible first, so that a reader who sees a new end offset can also find its messages.
         for (int i = 0; i < touchedCount; i += 2) {
             int topicId = touched[i];
             int queueId = touched[i + 1];
             TopicOffsets slots = byTopicId[topicId];
             if (slots == null) {
-                continue; // The topic was deleted later in the same apply batch.
+                continue; // A later log entry in the batch being applied has deleted this topic.
             }
             slots.touched[queueId] = false;
             long end = slots.next[queueId];
@@ -592,9 +592,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         touchedCount = 0;
         if (trimChanged) {
-            // Publish the new deletion boundary only after the queues' new end offsets. The deletion may cover messages
-            // that were appended in this same batch. A reader that did not see them yet would cache too low a minimum
-            // offset, and the replicas could then disagree.
+            // Show readers the queues' new end offsets first, and only then the boundary up to which retention has
+            // deleted messages. Retention may have deleted messages that were appended just now. A reader that saw the
+            // boundary but not those messages would cache too low a minimum offset, and the replicas could then
+            // disagree.
             trimChanged = false;
             trim = sequencedTrim;
             sweep.begin();
@@ -621,8 +622,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         final AtomicLongArray visible;
 
         /**
-         * For each queue, the cached minimum offset. It is only a lower bound if retention has deleted messages since
-         * it was computed, which {@code floorGeneration} shows.
+         * For each queue, the cached minimum offset. If retention has deleted messages since the value was computed, it
+         * is only a lower bound; {@code floorGeneration} detects that case.
          */
         final AtomicLongArray floor;
 
@@ -698,8 +699,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         TopicOffsets known = slots[topic.topicId()];
         if (known == null) {
-            // The queues of a new topic end at offset 0, so skip the store lookup. Searching for their last keys would
-            // scan all tombstones of a deleted topic that precedes the new one in key order.
+            // The queues of a new topic are empty, so do not look up their end offsets in the store. That lookup could
+            // be slow: it would scan all RocksDB tombstones of a deleted topic whose keys sort just before the new
+            // topic's.
             known = new TopicOffsets(topic.queueCount(), topics.isNew(topic) ? 0 : UNKNOWN);
             slots[topic.topicId()] = known;
         }

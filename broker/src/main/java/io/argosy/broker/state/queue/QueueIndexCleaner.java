@@ -27,8 +27,8 @@ final class QueueIndexCleaner {
     private static final int SINGLE_KEYS_MAX = 16;
 
     /**
-     * To reach the next queue's keys, a scan steps over at most this many keys that it keeps. For so few keys, stepping
-     * is cheaper than a new RocksDB seek.
+     * The maximum number of live index keys that a cleanup scan steps over to reach the next queue. Beyond this number,
+     * a new RocksDB seek is cheaper than stepping.
      */
     private static final int SKIPPED_KEYS_MAX = 8;
 
@@ -66,7 +66,8 @@ final class QueueIndexCleaner {
     }
 
     /**
-     * Continues the current cleanup pass, if any, by adding a bounded number of key deletions to the write batch.
+     * Deletes the next few obsolete index keys, by adding the deletions to the write batch. Does nothing unless a
+     * cleanup pass over all queues is in progress.
      *
      * @param store the store to scan, to which the write batch has not been written yet
      */

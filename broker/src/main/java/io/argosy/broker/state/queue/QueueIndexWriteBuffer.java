@@ -107,8 +107,8 @@ final class QueueIndexWriteBuffer {
         synchronized void publish() {
             visibleBaseOffset = baseOffset;
             visibleLength = length;
-            // Write the reference only if it has changed, because each write makes the garbage collector rescan this
-            // object.
+            // Assign the field only if the array has changed, because each reference write makes the garbage collector
+            // rescan this object.
             if (visibleBytes != bytes) {
                 visibleBytes = bytes;
             }
@@ -123,7 +123,7 @@ final class QueueIndexWriteBuffer {
 
     private record OpenedRow(OpenRow queue, long baseOffset) {}
 
-    @SuppressWarnings("ArrayRecordComponent") // The array is never compared.
+    @SuppressWarnings("ArrayRecordComponent") // An array is safe as a record component here, because it is never compared.
     private record JournalRow(byte[] key, int sizeBytes, List<OpenedRow> opened) {
         long logIndex() {
             return ByteBuffer.wrap(key).getLong(LOG_INDEX_AT);
@@ -174,8 +174,8 @@ final class QueueIndexWriteBuffer {
                 open(queue, rest.getLong(), nextRun(value, rest));
             } else if (type == APPEND) {
                 byte[] run = nextRun(value, rest);
-                // This journal record appends to a buffered index row. If there is no such row, it has already been
-                // written to the store in full, so skip the record.
+                // While replaying the recovery journal, append this record to the queue's buffered index row. If no row
+                // is buffered, the complete row is already in the store, so skip the record.
                 if (queue.isOpen()) {
                     queue.add(run);
                 }
@@ -248,9 +248,9 @@ final class QueueIndexWriteBuffer {
     }
 
     /**
-     * Shrinks the buffer by evicting the oldest log entry in the journal. Writes the index rows that this entry started
-     * to the store, and deletes its journal rows. They must all go together, because a restart loads them in key order
-     * and not in write order.
+     * Shrinks the buffer. Takes the oldest log entry in the recovery journal, and writes the buffered index rows that
+     * began with that entry to the store. Then deletes that entry's journal rows. All of its journal rows are deleted
+     * in one step, because a restart loads them in key order and not in write order.
      */
     private void evictOldestEntry() {
         long logIndex = journal.element().logIndex();

@@ -30,9 +30,9 @@ public final class QueueReader {
     private static final long NEAR_ENTRIES = 256;
 
     /**
-     * Two message ranges share a disk read if they are at most this many log entries apart. This limit applies to
-     * entries that hold batches for many queues. It is lower than {@link #NEAR_ENTRIES}, because most of such an entry
-     * belongs to other queues.
+     * For log entries that hold batches of many queues: the maximum distance, in entries, between two message ranges
+     * that are fetched with one disk read. It is lower than the usual limit, {@link #NEAR_ENTRIES}, because most bytes
+     * of such an entry belong to other queues.
      */
     private static final long NEAR_MULTI_ENTRIES = 8;
 
@@ -203,8 +203,8 @@ public final class QueueReader {
     }
 
     /**
-     * Returns a message's bytes, copied if they are a small part of the entry, because a view would keep the whole
-     * entry in memory.
+     * Returns a message's bytes. They are copied if they are a small part of their log entry, because a view would keep
+     * the whole entry in memory.
      */
     private static ByteBuffer own(PublishBatch batch, int position, int length) {
         ByteBuffer view = batch.encode().slice(position, length);

@@ -41,8 +41,9 @@ public record ConditionalEnqueueApplier(
     public enum Outcome {
         DONE,
         /**
-         * Nothing was enqueued, because a message that the command must acknowledge no longer has the expected lease.
-         * Another log entry changed the lease first, or this command is a duplicate.
+         * Nothing was enqueued. The command also had to acknowledge a delivered message, but the consumer's lease
+         * (temporary claim) on that message is no longer the expected one. Either another log entry changed the lease
+         * first, or this command is a duplicate.
          */
         NO_CAUSE,
         NO_SUCH_QUEUE,
@@ -144,8 +145,8 @@ public record ConditionalEnqueueApplier(
 
     private void append(
             TopicView topic, PublishBatch batch, int first, int count, long logIndex, long entryTimeMillis) {
-        // Older broker versions do not index the ordering keys of messages that this command enqueues. All replicas
-        // must build the same index, so index the keys only once the feature level shows that all of them can.
+        // Index the messages' ordering keys only if the feature level shows that all replicas support this. Older
+        // broker versions do not index them for this command, and all replicas must build the same index.
         TagHashes groups =
                 topic.isFifo() && features.isOn(Feature.TOGETHER) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
         queues.append(topic, batch.queueId(), logIndex, first, count, entryTimeMillis, batch::tagHash, groups);

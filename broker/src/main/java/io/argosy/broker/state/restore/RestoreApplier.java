@@ -61,8 +61,8 @@ public final class RestoreApplier implements CommandApplier {
     }
 
     /**
-     * Returns whether messages and soft-deleted resources are kept at the given time regardless of their age, because
-     * the broker group was restored shortly before.
+     * Returns whether deletion by age is suspended at the given time, as it is for a while after a restore from a
+     * backup. This covers both messages and soft-deleted resources.
      */
     public boolean suspendsExpiry(long millis) {
         return millis < expiryResumesMillis;
@@ -77,8 +77,9 @@ public final class RestoreApplier implements CommandApplier {
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         MarkRestored command = MarkRestored.decode(payload);
         long lastRestoredIndex = entry.index() - 1;
-        // Invalidate all receipt handles of the original broker group. The upper 32 bits of a handle's nonce are the
-        // Raft term in which it was issued, and this entry's term is higher than any of those.
+        // Invalidate all receipt handles (tokens for acknowledging a delivery) that were issued before the restore.
+        // Each handle contains a number whose upper 32 bits are the Raft term in which it was issued. This entry's term
+        // is higher than all those terms.
         progress.invalidateHandles(entry.term() << 32, entryTimeMillis);
         tickets = tickets.with(new TicketNumbering.Skip(lastRestoredIndex, command.ticketShift()));
         expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();

@@ -76,8 +76,8 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
     public Optional<Command> toLocalCommand(ByteBuffer copy, long nowMillis) {
         if (Command.kindOf(copy) == Command.Kind.CONFIGURE) {
             ConfigureTopic theirs = ConfigureTopic.decode(copy);
-            // A shortened retention takes effect only after a grace period. Start a new grace period here, because this
-            // broker group may have been offline while the period elapsed elsewhere.
+            // A shortened retention takes effect only after a grace period. Start that period afresh in this broker
+            // group, which may have been offline while the period elapsed in the other broker groups.
             TopicSettings settings = theirs.settings().withGrace(RetentionGracePeriod.forAnHour(nowMillis));
             return topics.topic(theirs.name())
                     .filter(own -> theirs.settings().isNewerThan(own.shared()))
@@ -90,8 +90,8 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
     }
 
     /**
-     * Returns whether all local replicas support the settings copied from another broker group, which may have a higher
-     * feature level.
+     * Returns whether all replicas of this broker group support the given settings. The settings come from another
+     * broker group, which may run a newer version.
      */
     public boolean isSupported(Command copy) {
         return !(copy instanceof ConfigureConsumerGroup group)

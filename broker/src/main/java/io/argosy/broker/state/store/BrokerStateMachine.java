@@ -150,9 +150,9 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Returns whether the command helps to free log space, so that it must be accepted even when the log is full.
-     * TRIM_LOG deletes old entries. KEEP makes that possible by first copying waiting delayed and transactional
-     * messages to the state store.
+     * Returns whether the command helps to free log space, and so must be accepted even when the log is full. There are
+     * two such commands. TRIM_LOG deletes old log entries. KEEP prepares for that, by copying undelivered delayed and
+     * transactional messages from those entries to the state store.
      */
     @Override
     public boolean freesSpace(ByteBuffer payload) {
@@ -272,8 +272,8 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Sets the supplier of the oldest applied log entry that readers still need, as reported by
-     * {@link #neededFromIndex}. By default, readers need no applied entry.
+     * Sets the function that returns the index of the oldest applied log entry that is still needed for reading.
+     * {@link #neededFromIndex} reports that index to Raft. By default, no applied entry is needed.
      */
     public void readsFrom(LongSupplier index) {
         readFrom = index;

@@ -25,12 +25,12 @@ public interface CommandApplier {
     void reload(StateStore store);
 
     /**
-     * Applies one log entry to the in-memory state. This is the first of three steps, before {@link #index} and
-     * {@link #visible}. Entries arrive in commit order.
+     * Applies one log entry to the in-memory state. Entries arrive in commit order. Afterwards, {@link #index} persists
+     * the changes and {@link #visible} shows them to readers.
      *
      * @param payload the entry's whole payload including its header, from position to limit; read-only
      * @param entryTimeMillis the leader's timestamp of the entry, clamped so that it never decreases
-     * @return the result for the entry's proposer, which knows its type
+     * @return the result for the code that proposed the entry, which knows the result's type
      * @throws RuntimeException for bytes that no broker version could have proposed; this stops the replica
      */
     Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis);

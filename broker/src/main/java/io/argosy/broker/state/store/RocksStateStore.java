@@ -144,7 +144,8 @@ public final class RocksStateStore implements StateStore {
                 .setBytesPerSync(1 << 20)
                 .setRateLimiter(compactionPace)
                 .setWritableFileMaxBufferSize(COMPACTION_STEP_BYTES)
-                // Set explicitly, because RocksDB would otherwise use the rate limiter's rate.
+                // Set the rate of throttled writes explicitly. RocksDB would otherwise use the rate limit meant for
+                // compactions.
                 .setDelayedWriteRate(DELAYED_WRITE_BYTES_PER_SECOND)
                 .setListeners(List.of(flushListener));
         BlockBasedTableConfig table = new BlockBasedTableConfig()
@@ -189,7 +190,8 @@ public final class RocksStateStore implements StateStore {
     private RocksDB openDatabase() throws RocksDBException {
         List<ColumnFamilyHandle> opened = new ArrayList<>();
         RocksDB database = RocksDB.open(dbOptions, files.path().toString(), descriptors(), opened);
-        // The handles have the order of the descriptors. The first is the default column family, which is not used.
+        // RocksDB returns one handle per requested column family, in order. The first is for the default column family,
+        // which this store does not use.
         opened.remove(0).close();
         for (Family family : Family.values()) {
             handles.put(family, opened.remove(0));
@@ -314,7 +316,8 @@ public final class RocksStateStore implements StateStore {
         }
         return switch (status.getCode()) {
             case Corruption, NotFound -> true;
-            // A missing file has a RocksDB subcode that the Java binding reports as Undefined.
+            // Treat a missing file as corruption. The Java binding reports RocksDB's subcode for that error as
+            // Undefined.
             case IOError -> status.getSubCode() == Status.SubCode.Undefined;
             default -> false;
         };

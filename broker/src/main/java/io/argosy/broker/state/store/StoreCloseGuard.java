@@ -35,9 +35,9 @@ final class StoreCloseGuard {
     }
 
     /**
-     * Returns whether a long scan must {@link #exit} and {@link #enter} again, because another thread is waiting to
-     * close or restore the store. A scan that is nested in another database call cannot release the lock, so it is not
-     * asked to yield to a restore.
+     * Returns whether a long scan must briefly release the lock ({@link #exit}, then {@link #enter}), because another
+     * thread is waiting to close or restore the store. A waiting restore does not count if the scan runs inside another
+     * database call, because the outer call would still hold the lock.
      */
     boolean mustYield() {
         return closed || (lock.hasQueuedThreads() && lock.getReadHoldCount() == 1);

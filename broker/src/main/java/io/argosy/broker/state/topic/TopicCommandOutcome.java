@@ -9,8 +9,8 @@ public sealed interface TopicCommandOutcome {
     record Exists(TopicView topic) implements TopicCommandOutcome {}
 
     /**
-     * Nothing changed, because the broker group would exceed {@link TopicTable#GROUP_QUEUES_MAX} queues or has been
-     * removed.
+     * Nothing changed. Either the broker group would have more than {@link TopicTable#GROUP_QUEUES_MAX} queues, or it
+     * has been removed from the cluster.
      */
     record TooManyQueues() implements TopicCommandOutcome {}
 

@@ -173,8 +173,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     public record RetentionRange(Duration shortest, Duration longest) {}
 
     /**
-     * Returns the topics that reject new messages instead of deleting unread ones when the log is full. Scans all
-     * topics.
+     * Returns the topics that are configured to reject new messages when the log is full, instead of deleting unread
+     * messages. Scans all topics.
      */
     public List<TopicView> rejecting() {
         return byName.values().stream()
@@ -190,8 +190,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Returns the topics whose settings have a modification time and are therefore synchronized between broker groups,
-     * sorted by name. Scans all topics.
+     * Returns the topics whose settings must be synchronized with other broker groups, sorted by name. These are the
+     * topics whose settings have a modification time. Scans all topics.
      */
     public List<TopicView> changed() {
         return byName.values().stream()
@@ -219,8 +219,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /**
-     * Returns the object that tracks whether the broker group is serving, being drained or removed. Unlike
-     * {@link #stage}, it also accepts listeners and tells when clients will have seen a change.
+     * Returns the object that tracks whether the broker group is serving, being drained or removed. {@link #stage}
+     * gives only the current value, whereas this object also accepts listeners and tells when clients will have seen a
+     * change.
      */
     public BrokerGroupLifecycle lifecycle() {
         return stage;
