@@ -74,7 +74,7 @@ final class ChaosHtmlReport {
                 .collect(Collectors.joining());
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // Suppressed because Error Prone's FormatMethod annotation is not on this module's class path.
+    @SuppressWarnings("AnnotateFormatMethod") // Error Prone's FormatMethod annotation is unavailable here.
     private void append(String format, Object... arguments) {
         page.append(String.format(Locale.ROOT, format, arguments));
     }

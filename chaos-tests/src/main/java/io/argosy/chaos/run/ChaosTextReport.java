@@ -95,7 +95,7 @@ final class ChaosTextReport {
                 .orElse("");
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // Suppressed because Error Prone's FormatMethod annotation is not on this module's class path.
+    @SuppressWarnings("AnnotateFormatMethod") // Error Prone's FormatMethod annotation is unavailable here.
     private void printf(String format, Object... arguments) {
         out.printf(Locale.ROOT, format, arguments);
     }

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Acknowledgements that arrive while a request is in flight are batched into the next request. Thread-safe: listener
  * threads and network threads both call this class.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 final class AckSender {
 
     private static final Logger log = LoggerFactory.getLogger(AckSender.class);
@@ -147,8 +147,8 @@ final class AckSender {
     }
 
     /**
-     * Returns whether an acknowledgement failed because the consumer no longer holds the message's lease, or because
-     * the topic is gone. Retrying is pointless in both cases.
+     * Returns whether an acknowledgement failed because the consumer's lease (temporary claim) on the message has
+     * ended, or because the topic is gone. Retrying is pointless in both cases.
      */
     private static boolean isLeaseEnded(Throwable failure) {
         return failure instanceof CallFailure known

@@ -178,8 +178,8 @@ public final class ArgosyClient implements AutoCloseable {
     }
 
     /**
-     * Returns a random, non-negative number that determines which queue of a topic this client uses first. The number
-     * is fixed for the life of the client.
+     * Returns a random, non-negative number that selects the first queue to which this client sends in each topic. The
+     * number is fixed for the life of the client.
      */
     int firstQueue() {
         return firstQueue;
@@ -194,8 +194,8 @@ public final class ArgosyClient implements AutoCloseable {
     }
 
     /**
-     * Returns a request signer with a new client ID, like {@link #newIdentity}. Its requests also tell the broker that
-     * the consumer processes the messages of a response concurrently.
+     * Returns a request signer with a new client ID, like {@link #newIdentity}. The signer also adds a header that
+     * tells the broker that this consumer processes received messages concurrently instead of in order.
      */
     RequestHeaderSigner newConcurrentIdentity() {
         return RequestHeaderSigner.concurrent(idPrefix + idSequence.incrementAndGet(), settings);

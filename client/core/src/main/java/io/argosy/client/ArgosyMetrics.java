@@ -32,9 +32,9 @@ import java.util.function.Function;
 public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
 
     /**
-     * The maximum number of Micrometer timers. The limit applies once to sends and once to listener calls. Each topic
-     * name gets its own timers, even if the topic does not exist. Without a limit, names from external input could
-     * create any number of timers.
+     * The maximum number of Micrometer timers for sends, and separately for listener calls. Each topic name gets its
+     * own timers, even if the topic does not exist. Without a limit, topic names from external input could create any
+     * number of timers.
      */
     static final int TIMERS_MAX = 1_000;
 
@@ -46,7 +46,7 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
 
     private final ArgosyClient client;
     private final Tags tags;
-    /** The meters of each registry to which the metrics are reported. Guarded by {@code this}. */
+    /** The meters that were created in each Micrometer registry. Guarded by {@code this}. */
     private final List<Binding> bindings = new ArrayList<>();
 
     /** Creates the metrics of a client, without additional tags. */

@@ -110,8 +110,8 @@ final class CompactBatchMessage extends ReceivedMessage {
     }
 
     /**
-     * Always returns empty. If a batch contains messages with a message group, the broker delivers them individually
-     * and not as a batch.
+     * Always returns empty. A message with a message group (ordering key) never reaches a consumer as part of a batch,
+     * because the broker delivers such messages individually.
      */
     @Override
     public Optional<String> messageGroup() {

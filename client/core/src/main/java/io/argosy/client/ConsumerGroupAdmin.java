@@ -83,8 +83,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
         String what = "configuring consumer group " + change.getName();
         Map<String, ConfigureGroupResponse> done =
                 new TreeMap<>(scope.askEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
-        // Creating the consumer group fails in a broker group where a consumer has just auto-created it. Update its
-        // settings there instead.
+        // The create request fails in any broker group where a connecting consumer has just auto-created the consumer
+        // group. In those broker groups, update the existing settings instead.
         done.putAll(scope.askEach(
                 brokerGroups.stream().filter(where -> !done.containsKey(where)).toList(),
                 AdminGrpc.getConfigureGroupMethod(),
@@ -94,7 +94,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets scope) {
     }
 
     boolean delete(String name) {
-        // Every broker group must respond before anything is deleted.
+        // Query all broker groups first, so that nothing is deleted if one of them is unreachable.
         Set<String> places = places(scope.brokerGroups(), name).keySet();
         if (places.size() > 1) {
             places.forEach(where -> requireNoConsumer(where, name));

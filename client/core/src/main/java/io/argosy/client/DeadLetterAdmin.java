@@ -65,8 +65,9 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
     }
 
     /**
-     * Reads the dead-letter messages at the {@code wanted} queue positions, up to {@code max}. The broker's search also
-     * returns messages that were already sent back to their topic, so all other results are dropped.
+     * Reads up to {@code max} dead-letter messages from the queue positions in {@code wanted}. Messages at other
+     * positions are dropped from the broker's response, which also includes messages that were already sent back to
+     * their topic.
      */
     private List<ReceivedMessage> read(String brokerGroup, Set<Place> wanted, int max) {
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder()
@@ -153,7 +154,8 @@ record DeadLetterAdmin(AdminBrokerGroupTargets scope, String group, Filter filte
 
     /**
      * Returns the filter's expression if the filter has the given type, and otherwise an empty string. The match-all
-     * filter also yields an empty string, because a request with any expression needs permission to read the messages.
+     * filter also yields an empty string. Sending its expression would needlessly require permission to read the
+     * messages.
      */
     private String expression(FilterType type) {
         FilterExpression wanted = filter.toProto();

@@ -45,7 +45,10 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
             delays = List.copyOf(delays);
         }
 
-        /** Creates consumer group settings in which both acknowledgement timeouts are three hours. */
+        /**
+         * Creates consumer group settings with an acknowledgement timeout of three hours, for both normal and FIFO
+         * topics.
+         */
         public Settings(
                 int attempts,
                 List<Duration> delays,
@@ -67,8 +70,8 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
         }
 
         /**
-         * Creates consumer group settings with {@code waitsIfAllFail} off, so that delivery does not back off when
-         * every message fails.
+         * Creates consumer group settings with {@code waitsIfAllFail} set to false: the broker keeps delivering at full
+         * speed even if consumers fail to process every message.
          */
         public Settings(
                 int attempts,

@@ -72,16 +72,19 @@ public final class GroupOptions {
     }
 
     /**
-     * Sets how long the broker remembers the filter of a disconnected consumer. This matters if the members of a
-     * consumer group use different filters: messages that match only that filter are kept for the consumer during this
-     * time. Zero restores the default of one day.
+     * Sets how long the broker remembers the filter of a disconnected consumer. During this time, the broker keeps
+     * messages that match no other member's filter, in case the consumer returns. This matters only if the members of a
+     * consumer group use different filters. Zero restores the default of one day.
      */
     public GroupOptions keepFilters(Duration time) {
         return new GroupOptions(request.toBuilder()
                 .setKeepFiltersMillis(notNegative(time, "keepFilters").toMillis()));
     }
 
-    /** Sets whether the consumer group backs off while all messages fail, for example because its database is down. */
+    /**
+     * Sets whether the broker slows down delivery while the consumer group fails to process every message, for example
+     * because the consumers' database is down.
+     */
     public GroupOptions ifAllFail(IfAllFail what) {
         String name = what == IfAllFail.DEFAULT ? "UNSPECIFIED" : what.name();
         return new GroupOptions(

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * processed. Renewal starts when a message arrives and ends when the broker confirms its acknowledgement. If a receive
  * response is lost, its messages are never renewed, so the broker redelivers them. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 final class LeaseRenewer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LeaseRenewer.class);
@@ -66,8 +66,8 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     /**
-     * Returns whether this consumer is still renewing the lease. False after {@code release}, and after the broker has
-     * reported that the lease ended.
+     * Returns whether this consumer is still renewing the given lease (its temporary claim on a message). Renewal stops
+     * when {@code release} is called, or when the broker reports that the lease has ended.
      */
     boolean holds(Lease lease) {
         return held.contains(lease);
@@ -108,8 +108,8 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     /**
-     * Renews the leases of messages of one topic in one broker group. Retries after a failure until the next periodic
-     * renewal is due.
+     * Sends one request that renews the leases of the given messages, which all belong to one topic in one broker
+     * group. Retries a failed request until the next periodic renewal is due.
      */
     private void renew(List<Lease> candidates, long nextRoundNanos) {
         List<Lease> leases = candidates.stream().filter(this::holds).toList();

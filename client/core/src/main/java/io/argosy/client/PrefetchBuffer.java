@@ -53,7 +53,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
     /**
      * The interval at which a blocked poll checks whether a broker group has been recreated or restored from a backup.
-     * It is also the delay before a failed offset lookup for such a broker group is retried.
+     * If so, the consumer looks up its offsets again, and retries a failed lookup at the same interval.
      */
     private static final Duration RECHECK = Duration.ofSeconds(1);
 
@@ -103,8 +103,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private final Map<QueueRef, QueuePrefetcher> readers = new LinkedHashMap<>();
     private final Map<String, FetchStreamClient> fetchLinks = new HashMap<>();
     /**
-     * The UUID that each broker group had when the consumer began to read from it, by name. If the UUID changes, the
-     * broker group was restored or recreated, and the read positions in it are no longer valid.
+     * Maps each broker group's name to the UUID that it had when the consumer began to read from it. A different UUID
+     * means that the broker group was restored or recreated, which invalidates the consumer's read positions there.
      */
     private final Map<String, ByteString> groupUuids = new HashMap<>();
 
@@ -315,8 +315,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private interface PolledChunk {
 
         /**
-         * Decodes this chunk into messages. Returns an empty list if the bytes are corrupt, or if the messages are
-         * meant only for another consumer group.
+         * Decodes this prefetched data into messages. Returns an empty list if the bytes are corrupt, or if they are
+         * dead-letter messages that were resent to a different consumer group only.
          */
         List<ReceivedMessage> messages();
     }
@@ -356,8 +356,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         /**
-         * Restarts reading after the queue's broker group was restored or recreated. Reading continues at the consumer
-         * group's stored offset, unless that would skip messages.
+         * Restarts reading after the queue's broker group was restored from a backup or recreated. Reading continues at
+         * the consumer group's committed offset or at this consumer's current position, whichever is lower.
          */
         void reload() {
             stop();
@@ -432,8 +432,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         /**
-         * Runs the action under the lock, to handle a fetch response or an expired retry timer. {@code forTurn} is the
-         * number of that request or timer. If a newer one has been started since, the event is outdated and is ignored.
+         * Handles a fetch response or an expired retry timer, by running the action under the lock. Requests and timers
+         * are numbered, and {@code forTurn} is this one's number. The action is skipped if a newer request or timer has
+         * been started since.
          */
         void arrived(int forTurn, Runnable action) {
             lock.lock();
@@ -611,8 +612,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         private List<ReceivedMessage> expand(BufferedRun run, int count, long from, int seenRestarts) {
             if (!run.fetched.payload().hasRemaining()) {
-                // An empty payload stands for dead-letter messages that were resent to a different consumer group only.
-                // This consumer skips their offsets.
+                // The broker sends no payload for messages that this consumer must skip: dead-letter messages that were
+                // resent to a different consumer group only.
                 return List.of();
             }
             try {
@@ -638,7 +639,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         /**
          * Fetches the queue again from offset {@code from} after a decoding error, and reports a failure after too many
-         * consecutive errors. Does nothing if a seek or an unassignment has happened since the messages were taken.
+         * consecutive errors. Does nothing if the application has called seek or unassigned the queue in the meantime.
          */
         private void readAgain(long from, int seenRestarts, Throwable why) {
             locked(() -> {
@@ -675,9 +676,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             }
 
             /**
-             * Returns the number of bytes that this range counts toward the prefetch buffer's limit. Even a range
-             * without a payload counts as a few bytes. Such a range stands for messages that were resent to a different
-             * consumer group only.
+             * Returns the number of bytes that this fetched range of messages counts toward the prefetch buffer's
+             * limit. A range without a payload, which only tells the consumer to skip some offsets, still counts as a
+             * few bytes.
              */
             int bytes() {
                 return Math.max(RUN_BYTES_MIN, fetched.payload().remaining());

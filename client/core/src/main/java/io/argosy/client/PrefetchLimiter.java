@@ -92,8 +92,8 @@ final class PrefetchLimiter {
     }
 
     /**
-     * Frees the cache space of one message. Unlike {@code finished}, this does not count the message as processed when
-     * measuring the listener's speed.
+     * Frees the cache space of a message that was discarded without being processed. Unlike {@code finished}, this does
+     * not affect the measured processing rate.
      */
     void dropped(long bytes) {
         synchronized (this) {

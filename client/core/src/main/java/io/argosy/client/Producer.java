@@ -387,7 +387,7 @@ public final class Producer implements AutoCloseable {
      * Opens a session with each broker group that hosts the topic. Brokers can then ask this producer about open
      * transactions even before it has sent a message.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+    @SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
     private void openSessions(String topic) {
         client.link().route(topic, options.maxBlock()).whenComplete((route, failure) -> {
             if (failure == null) {
@@ -433,8 +433,8 @@ public final class Producer implements AutoCloseable {
         @Override
         public Settings.Builder settings() {
             Publishing.Builder publishing = Publishing.newBuilder().setValidateMessageType(true);
-            // List the topics in the settings, because brokers ask about a topic's open transactions only those
-            // producers that list the topic.
+            // Announce these topics to the broker. A broker sends status checks for a topic's open transactions only to
+            // producers that have announced that topic.
             checkedTopics.forEach(topic -> publishing.addTopics(RouteQueue.resource(identity.namespace(), topic)));
             return Settings.newBuilder().setPublishing(publishing);
         }
@@ -473,9 +473,10 @@ public final class Producer implements AutoCloseable {
         }
 
         /**
-         * Sets how long a message may wait for others to form a batch, measured from the previous request. The default
-         * is 1 ms. A message for an idle topic is sent immediately. Zero sends immediately to any queue without a
-         * request in flight. A longer time gives larger batches and higher latency.
+         * Sets how long a message may wait for other messages to form a batch, like Kafka's {@code linger.ms}. The time
+         * is measured from the previous request, and a message for an idle topic is sent immediately. A longer time
+         * gives larger batches and higher latency. The default is 1 ms. With zero, a message is sent as soon as its
+         * queue has no request in flight.
          */
         public Builder linger(Duration time) {
             linger = ArgumentChecks.notNegative(time, "linger");

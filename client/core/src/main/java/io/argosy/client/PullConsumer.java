@@ -285,9 +285,9 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     /**
-     * Closes the consumer. The other consumers of the group immediately take over the queues of subscribed topics. For
-     * those queues, offsets are committed up to, but excluding, the messages of the last {@code poll}, which may not
-     * have been processed. Call {@link #commit} first to include them.
+     * Closes the consumer. The other consumers of the group immediately take over the queues of subscribed topics. The
+     * offsets of those queues are committed first. That commit leaves out the messages of the last {@code poll},
+     * because they may not have been processed. Call {@link #commit} before closing to include them.
      */
     @Override
     public void close() {

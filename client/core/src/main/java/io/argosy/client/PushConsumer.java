@@ -50,14 +50,14 @@ import org.slf4j.LoggerFactory;
  * is acknowledged or has failed its last attempt. The listener therefore processes different message groups
  * concurrently, and each message group in order.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class PushConsumer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PushConsumer.class);
 
     /**
-     * The maximum number of messages that one receive request asks for. Servers may apply a lower limit. Argosy brokers
-     * allow this client more messages per request than other clients.
+     * The maximum number of messages that one receive request asks for. Servers may apply a lower limit, although
+     * Argosy brokers have a higher limit for this client library than for others.
      */
     private static final int BATCH_MAX = 128;
 
@@ -174,7 +174,7 @@ public final class PushConsumer implements AutoCloseable {
         private int reserved;
         private long requestedNanos;
 
-        /** Whether the last receive failed because this broker group does not have the topic. */
+        /** Whether the last receive request failed because its broker group does not have the topic. */
         private boolean missing;
 
         private volatile @Nullable ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse> stream;
@@ -270,10 +270,10 @@ public final class PushConsumer implements AutoCloseable {
 
     /**
      * Returns how many messages the next receive request asks for. A request reserves cache space for that many
-     * messages, so a large one could starve the requests for other topics and broker groups.
+     * messages, so a large request could starve the requests for other topics and broker groups.
      *
-     * <p>The result is normally the size that the broker suggests. It is larger only while all concurrent requests
-     * together fit in half of the cache. It never exceeds the cache size divided by the number of concurrent requests.
+     * <p>The result is normally the batch size that the broker suggests. It is raised if all concurrent requests would
+     * still fit in half of the cache. It is lowered if they would not fit in the whole cache.
      */
     private int batch() {
         int loopsNow = Math.max(1, loops.size());

@@ -138,9 +138,8 @@ final class ReceiveAndAckRpcs {
             }
         }
         if (status.getCode() == Code.OK && !whole && receive.invisible.isEmpty()) {
-            // The response stream ended before its last part, so treat it as a failure. The caller retries with the
-            // same attempt ID, which makes the broker resend the same messages without waiting for their leases to
-            // expire.
+            // The response stream ended early, so report a failure. The caller's retry carries the same attempt ID, by
+            // which the broker recognizes it and resends the same messages immediately.
             reply.failed(new CallFailure(
                     CallFailure.Kind.UNKNOWN_OUTCOME, 0, what + " ended in the middle of the response"));
         } else if (status.getCode() == Code.OK) {
@@ -197,7 +196,10 @@ final class ReceiveAndAckRpcs {
         return "acknowledging " + messages.size() + " messages of topic " + messages.get(0).place.topic;
     }
 
-    /** Renews 1 to {@link LeaseRenewalTerms#HANDLES_MAX} leases of one topic in one broker group. */
+    /**
+     * Asks the broker to extend this consumer's leases (temporary claims) on the given messages. There must be 1 to
+     * {@link LeaseRenewalTerms#HANDLES_MAX} messages, all of one topic in one broker group.
+     */
     CompletableFuture<RenewLeasesResponse> renew(List<MessageHandle> messages, Duration requestTimeout) {
         TopicLocation place = messages.get(0).place;
         RenewLeasesRequest.Builder request = RenewLeasesRequest.newBuilder()

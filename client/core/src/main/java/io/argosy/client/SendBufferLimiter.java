@@ -18,9 +18,9 @@ final class SendBufferLimiter {
     private final ReentrantLock lock = new ReentrantLock(true);
     private final Condition spaceAvailable = lock.newCondition();
     /**
-     * The number of threads waiting for buffer space, changed only under the lock. A waiting thread increments it first
-     * and then checks for space once more. {@code release} frees space first and then reads it. One of the two
-     * therefore sees the other, and no wake-up is lost.
+     * The number of threads waiting for buffer space, changed only under the lock. A waiting thread increments this
+     * counter and then checks for space once more. {@code release} frees space and then reads this counter. So either
+     * the waiter sees the space or {@code release} sees the waiter, and no wake-up is lost.
      */
     private volatile int waiters;
 
@@ -80,7 +80,7 @@ final class SendBufferLimiter {
         return false;
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // The lock is held.
+    @SuppressWarnings("NonAtomicVolatileUpdate") // The volatile counter of waiters is updated only under the lock.
     private void await(int sizeBytes, Duration maxBlock) throws InterruptedException {
         long leftNanos = maxBlock.toNanos();
         lock.lockInterruptibly();

@@ -24,7 +24,8 @@ public final class SendReceipt {
 
     /**
      * The broker's identifier for a delayed or transactional message that was sent as part of a batch; null for other
-     * messages. If set, it replaces the {@code recallHandle} and {@code transactionId} fields.
+     * messages. If set, it is used instead of the {@code recallHandle} and {@code transactionId} fields to cancel,
+     * commit or roll back the message.
      */
     private final @Nullable PendingMessageTicket ticket;
 

@@ -35,14 +35,14 @@ import java.util.concurrent.atomic.AtomicInteger;
  * from the other consumers of the group for its invisible duration. Unless it is acknowledged or
  * {@link #changeInvisible extended} within that time, it is redelivered to any consumer of the group. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class SimpleConsumer implements AutoCloseable {
 
     private static final long PAUSE_MILLIS = 50;
 
     /**
-     * The extra time beyond its deadline for which a {@code receive} call keeps retrying if replicas do not respond.
-     * The extra time lets the call reach a working replica.
+     * The grace period for which a {@code receive} call keeps retrying after its deadline if replicas do not respond.
+     * It gives the call time to reach a working replica.
      */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -111,8 +111,8 @@ public final class SimpleConsumer implements AutoCloseable {
                 Optional.empty();
 
         /**
-         * Whether the topic of the latest request is hosted by several broker groups. If so, a broker group without
-         * messages responds early, and this receive operation then tries the next one.
+         * Whether the topic being received from is hosted by several broker groups. If so, a broker group without
+         * messages responds before the long poll times out, and the consumer then asks the next broker group.
          */
         private volatile boolean spread;
 

@@ -164,9 +164,9 @@ public final class Together {
      * Chooses the exception to report for a failed atomic send. If an earlier attempt may have stored the messages, the
      * outcome is reported as unknown.
      *
-     * <p>The error "invalid receipt handle" is an exception, as long as the broker still remembers earlier attempts.
-     * Had one of them succeeded, the broker would have treated the retry as a duplicate instead of returning this
-     * error. So nothing was stored, and the error is reported unchanged.
+     * <p>One error is reported unchanged even then: "invalid receipt handle", if it arrives within the broker's
+     * deduplication window. It proves that nothing was stored, because the broker would have accepted the retry as a
+     * duplicate if an earlier attempt had succeeded.
      */
     private RuntimeException reportedFailure(RuntimeException failure) {
         boolean known = origin.link.nanoTime() - firstSentNanos < DEDUP_WINDOW.toNanos();
@@ -275,8 +275,8 @@ public final class Together {
     }
 
     private static int queueId(Message message, String brokerGroup, TopicRoute route) {
-        // Include read-only queues. A broker group that is being drained for removal is read-only, but still accepts an
-        // atomic send that acknowledges one of its messages.
+        // Also consider read-only queues. The queues of a broker group that is being drained for removal are listed as
+        // read-only. That broker group still accepts an atomic send that acknowledges a message received from it.
         List<RouteQueue> queues = route.queues().stream()
                 .filter(queue -> queue.group().equals(brokerGroup))
                 .toList();

@@ -99,7 +99,7 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
     boolean delete(String name) {
         DeleteTopicRequest request =
                 DeleteTopicRequest.newBuilder().setName(name).build();
-        // Every broker group must respond before anything is deleted.
+        // Query all broker groups first, so that nothing is deleted if one of them is unreachable.
         Map<String, DescribeTopicResponse> places = places(scope.brokerGroups(), name);
         scope.askEach(places.keySet(), AdminGrpc.getDeleteTopicMethod(), any -> request, "deleting topic " + name);
         return !places.isEmpty();

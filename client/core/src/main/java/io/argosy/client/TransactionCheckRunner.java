@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Answers the brokers' status checks, which ask whether an open transaction should commit. Runs the application's
  * {@link TransactionChecker} for each one, and sends its decision to the cluster.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 final class TransactionCheckRunner implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TransactionCheckRunner.class);

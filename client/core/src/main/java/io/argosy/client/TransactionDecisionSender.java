@@ -45,17 +45,17 @@ final class TransactionDecisionSender {
     private static final int ENDS_MAX = 1024;
 
     /**
-     * The maximum number of commits and rollbacks that brokers accept in one request. The limit applies to
-     * transactional messages that were sent in batches. It is high so that one request can commit a whole batch, which
-     * the broker then keeps together as one batch.
+     * The maximum number of commits and rollbacks in one request, for transactional messages that were sent in batches.
+     * Brokers accept no more. The limit is high so that one request can commit a whole batch, and the broker need not
+     * split the batch.
      */
     private static final int TICKETS_MAX = 10_000;
 
     private static final long SINGLY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * A commit or rollback that waits to be sent. It needs no timeout timer while it waits. The requests ahead of it
-     * have earlier deadlines, so they all end before its own deadline.
+     * A commit or rollback that waits to be sent. It needs no timer for its deadline while it waits, because it waits
+     * only for requests that have earlier deadlines.
      */
     private record PendingDecision<T>(T decision, String topic, long deadlineNanos, CompletableFuture<Void> result) {
 
@@ -237,8 +237,8 @@ final class TransactionDecisionSender {
     private final class IdDecisionQueue extends DecisionQueue<EndTransactionRequest> {
 
         /**
-         * The time until which each commit or rollback is sent in its own request. Set when a broker turns out not to
-         * support the RPC that ends several transactions at once.
+         * Until this time, each commit or rollback is sent in its own request. The time is set when a broker turns out
+         * not to support the RPC that ends several transactions at once.
          */
         private long singlyUntilNanos;
 
@@ -314,11 +314,11 @@ final class TransactionDecisionSender {
     }
 
     /**
-     * Completes the future of each commit or rollback with its status from the response. Those that the leader was too
-     * busy to process are resent at once, in a separate request that delays no others.
+     * Completes the future of each commit or rollback with its status from the response. Any that the leader was too
+     * busy to process are resent immediately, in an extra request.
      *
-     * <p>This cannot loop forever. A leader that is too busy for all of them rejects the whole request instead, which
-     * is then retried with backoff.
+     * <p>This cannot loop forever, because each such request is smaller than the previous one. If the leader is too
+     * busy for all entries, it rejects the whole request, which is then retried with backoff.
      */
     private static <T> void completeAll(
             List<PendingDecision<T>> ends, List<Status> results, Consumer<List<PendingDecision<T>>> askAgain) {
@@ -330,7 +330,7 @@ final class TransactionDecisionSender {
                 end.result.complete(null);
             } else if (i < results.size()
                     && results.get(i).getCode() == Code.TOO_MANY_REQUESTS
-                    && again.size() + 1 < ends.size()) { // Each retry has fewer decisions, so the retries end.
+                    && again.size() + 1 < ends.size()) { // A retry must be smaller than this request, or it could loop.
                 again.add(end);
             } else {
                 end.result.completeExceptionally(

@@ -226,8 +226,8 @@ public final class ArgosyCluster implements AutoCloseable {
     }
 
     /**
-     * Throws an {@code AssertionError} if a server has failed and no test has been told yet, for example because it
-     * failed after the last test.
+     * Throws an {@code AssertionError} if a server has failed and that failure has not been thrown yet, for example
+     * because it happened after the last test.
      */
     void reportFailureOnce() {
         if (!failureReported) {

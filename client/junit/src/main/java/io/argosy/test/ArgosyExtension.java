@@ -37,9 +37,9 @@ final class ArgosyExtension
     private static final Namespace NAMESPACE = Namespace.create(ArgosyExtension.class);
 
     /**
-     * The client that was passed to the test constructor that is running on this thread. It is tracked so that it can
-     * be closed with the test instance. JUnit resolves constructor parameters in the class context, so all tests would
-     * otherwise share one client and its consumers.
+     * The client that was injected into the test class constructor currently running on this thread. It is tracked so
+     * that it can be closed with the test instance. By default, JUnit would tie it to the test class, so that all tests
+     * would share one client and its consumers.
      */
     private static final ThreadLocal<@Nullable ArgosyClient> CONSTRUCTING = new ThreadLocal<>();
 

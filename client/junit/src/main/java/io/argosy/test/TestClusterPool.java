@@ -22,9 +22,9 @@ final class TestClusterPool {
     private Optional<ArgosyCluster> shared = Optional.empty();
 
     /**
-     * The ports of the cluster that test classes share. They stay reserved when that cluster is replaced, because
-     * Spring caches application contexts with these addresses for later test classes. No other process may therefore
-     * start a cluster on them.
+     * The ports of the cluster that test classes share. They stay reserved even when that cluster is replaced, so that
+     * no other process can start a cluster on them. This matters because Spring reuses cached application contexts,
+     * which keep connecting to these ports.
      */
     private final PortBlockReservation ports = PortBlockReservation.take(1);
 

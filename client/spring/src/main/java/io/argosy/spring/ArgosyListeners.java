@@ -22,7 +22,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
 
     private final ListenerMethodScanner search;
 
-    // Guarded by this object.
+    // One consumer builder per listener method. Guarded by this object's monitor.
     private List<PushConsumer.Builder> found = List.of();
     private List<PushConsumer> consumers = List.of();
     private boolean running;

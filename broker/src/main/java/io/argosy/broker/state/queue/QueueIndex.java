@@ -575,7 +575,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     @Override
     public void visible() {
-        buffer.publish(); // Make the new index rows visible first, so that a reader who sees a new end offset can also find its messages.
+        buffer.publish(); // Readers must see the new index rows before the end offsets that refer to them.
         for (int i = 0; i < touchedCount; i += 2) {
             int topicId = touched[i];
             int queueId = touched[i + 1];

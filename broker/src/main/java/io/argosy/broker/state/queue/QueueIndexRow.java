@@ -10,7 +10,7 @@ import java.util.List;
  * of the first range, and the value holds the encoded ranges back to back. Below feature level 14, a row has exactly
  * one range.
  */
-@SuppressWarnings("ArrayRecordComponent") // An array is safe as a record component here, because it is never changed or compared.
+@SuppressWarnings("ArrayRecordComponent") // Safe, because the array is never changed or compared.
 record QueueIndexRow(long baseOffset, byte[] value) {
 
     static QueueIndexRow of(byte[] key, byte[] value) {

@@ -123,7 +123,7 @@ final class QueueIndexWriteBuffer {
 
     private record OpenedRow(OpenRow queue, long baseOffset) {}
 
-    @SuppressWarnings("ArrayRecordComponent") // An array is safe as a record component here, because it is never compared.
+    @SuppressWarnings("ArrayRecordComponent") // Safe, because the array is never compared.
     private record JournalRow(byte[] key, int sizeBytes, List<OpenedRow> opened) {
         long logIndex() {
             return ByteBuffer.wrap(key).getLong(LOG_INDEX_AT);

@@ -65,7 +65,7 @@ public record TopicView(
         Duration counts = retentionAt(entryTimeMillis);
         long untilMillis = change.oldRetention().untilMillis();
         if (change.retention().isEmpty() || (untilMillis != 0 && wanted.equals(retention))) {
-            return oldRetention; // A retried settings change must not restart the grace period, during which the previous retention still applies.
+            return oldRetention; // A retried command must not prolong the time for which the old retention applies.
         }
         return untilMillis != 0 && wanted.compareTo(counts) < 0
                 ? new RetentionGracePeriod(untilMillis, counts)

@@ -62,8 +62,8 @@ final class BrokerGroupReplicas {
     }
 
     /**
-     * Returns the highest version of the message batch format that any replica of this broker group has reported as
-     * supported, or 0 before the first report.
+     * Returns the highest version of the message batch format that a replica of this broker group has said it supports,
+     * or 0 if no replica has said so yet.
      */
     int batchVersion() {
         return batchVersion;

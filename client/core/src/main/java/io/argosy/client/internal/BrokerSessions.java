@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * failure. It also sends a heartbeat every 10 s, and a termination notice on close. No operation waits for a session:
  * the client uses defaults until the broker's settings arrive.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class BrokerSessions implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerSessions.class);

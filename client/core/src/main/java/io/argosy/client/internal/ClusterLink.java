@@ -239,8 +239,8 @@ public final class ClusterLink implements AutoCloseable {
 
     /**
      * Returns whether the broker group accepts version 2 of the batch format, which is needed to batch delayed and
-     * transactional messages. This reads a cached value. It becomes true shortly after the client first sees the broker
-     * group, or a few seconds after an upgrade enables that format. Once true, it stays true.
+     * transactional messages. The answer is cached, and never changes back to false. It may still be false just after
+     * the client first sees the broker group, or for a few seconds after a broker upgrade.
      */
     public boolean takesBatchVersion2(String group) {
         return leaders.batchVersion(group) >= CompactBatch.VERSION_2;

@@ -95,7 +95,8 @@ final class ErrorExplanations {
             case 40402 -> "create it with 'argosy topic create <name>', or check the name";
             case 40403 -> "check the name of the consumer group";
             case 40100 -> "check access key and secret key";
-            // A broker group that was handed over also uses this code, and its message has the advice.
+            // Brokers also use this "forbidden" code after their data has been moved to another cluster. The server's
+            // message then already says what to do.
             case 40300 ->
                 serverMessage.contains("connect to that cluster")
                         ? ""

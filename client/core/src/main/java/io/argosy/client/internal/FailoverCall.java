@@ -133,7 +133,7 @@ final class FailoverCall<Q, R> {
 
         /**
          * Fails the RPC without a retry, after an authentication or permission error. Admin RPCs report these errors as
-         * a gRPC status, which for them does not indicate an unhealthy server.
+         * a gRPC status. Unlike other gRPC errors, they do not mean that the server is unhealthy.
          */
         private void reject(Code code, Status status) {
             fail(new CallFailure(

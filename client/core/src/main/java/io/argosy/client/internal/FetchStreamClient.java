@@ -38,7 +38,10 @@ public final class FetchStreamClient implements AutoCloseable {
 
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    /** How long a replica is avoided after it lacked a message or returned corrupt data. */
+    /**
+     * How long the client avoids fetching from a replica that did not have a requested message or returned corrupt
+     * data.
+     */
     private static final long AVOID_NANOS = TimeUnit.SECONDS.toNanos(10);
     /**
      * How many times a fetch request may be answered with "this replica lacks the message" before the client stops
@@ -91,7 +94,8 @@ public final class FetchStreamClient implements AutoCloseable {
     }
 
     /**
-     * Sends a fetch request, and resends it until a response with any code arrives or {@link #forget} is called.
+     * Sends a fetch request, and resends it until a broker responds, whether with success or an error, or until
+     * {@link #forget} is called.
      *
      * @param request the request, without a correlation ID
      * @param reply the callback, which is invoked after this method has returned
@@ -140,7 +144,7 @@ public final class FetchStreamClient implements AutoCloseable {
         }
     }
 
-    // --- Called with the lock held.
+    // --- The following methods are called with this object's lock held.
 
     /**
      * Closes the given gRPC stream. The unanswered fetch requests are resent on a new stream, which opens after
@@ -190,7 +194,7 @@ public final class FetchStreamClient implements AutoCloseable {
         return link.pick(group, Set.of());
     }
 
-    // --- Events.
+    // --- The following methods handle timer ticks and gRPC stream events.
 
     private synchronized long checkStream() {
         if (closed || open.isEmpty() || link.isClosed()) {
@@ -216,8 +220,8 @@ public final class FetchStreamClient implements AutoCloseable {
     }
 
     /**
-     * Returns whether this stream should move to the leader because it is connected to another replica. The leader is
-     * preferred because it learns of new messages first.
+     * Returns whether the given gRPC stream is connected to a follower and should be reopened to the leader. The leader
+     * is preferred because it learns of new messages first.
      */
     private boolean isBehind(Stream current) {
         Optional<HostPort> leader = link.leader(group.name());

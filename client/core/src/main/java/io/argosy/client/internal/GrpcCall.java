@@ -28,8 +28,8 @@ final class GrpcCall<Q, R> {
     private static final Logger log = LoggerFactory.getLogger(GrpcCall.class);
 
     /**
-     * Whether the current thread is inside a gRPC library method that some {@code GrpcCall} invoked. If so, listener
-     * callbacks are deferred, so that they never run inside their caller.
+     * Whether the current thread is executing a call from a {@code GrpcCall} into the gRPC library. If so, listener
+     * callbacks are deferred, so that they never run in the middle of the code that made that call.
      */
     private static final ThreadLocal<Boolean> INSIDE = ThreadLocal.withInitial(() -> false);
 
@@ -150,8 +150,8 @@ final class GrpcCall<Q, R> {
             state = State.LEFT;
             open.cancel(status.getDescription(), status.getCause());
         });
-        // Mark the call as canceled in a separate step, because the cancellation step above is skipped if the call
-        // never started.
+        // Set the state to canceled in a separate task, because the task above is skipped if the gRPC call was never
+        // started.
         steps.execute(() -> state = State.LEFT);
         events.executeLater(() -> over(status));
         link.later(0, events::drain);

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * ({@link UnresponsiveLeaderDetector}). Each broker group is also polled every 5 s, to detect membership and leader
  * changes that break no connection.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 final class LeaderTracker {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTracker.class);
@@ -120,7 +120,7 @@ final class LeaderTracker {
         return silence;
     }
 
-    // --- Signs of a leader change.
+    // --- The following methods handle events that suggest a leader change.
 
     /**
      * Stops treating a failed or unresponsive server as its broker group's leader, and starts looking for the leader. A
@@ -157,8 +157,8 @@ final class LeaderTracker {
 
     /**
      * Asks another replica who the leader is, because the server {@code silent} does not respond. Requests move away
-     * from that server only if it was the leader and has been replaced. A silent follower may just be waiting for the
-     * leader, so another follower would be no faster.
+     * from that server only if it was the leader and has been replaced. If it is a follower, it may just be waiting for
+     * the leader, and switching to another follower would not help.
      */
     void askOthers(String name, HostPort silent) {
         group(name)
@@ -225,9 +225,9 @@ final class LeaderTracker {
     }
 
     /**
-     * Updates the known leaders from the cluster description that {@code server} returned. If that server is a replica
-     * of the broker group {@code asked}, also records whether that broker group has a leader. Other servers'
-     * information on that may be outdated.
+     * Updates the known leaders from the cluster description that {@code server} returned. Also records whether the
+     * broker group {@code asked} has a leader, but only if {@code server} is one of its replicas. Any other server may
+     * have outdated information.
      */
     private void learn(DescribeClusterResponse cluster, BrokerGroupReplicas asked, HostPort server) {
         learn(cluster);

@@ -187,9 +187,12 @@ public final class ProduceStreams implements AutoCloseable {
         }
     }
 
-    // --- Called with the lock held.
+    // --- The following methods are called with this object's lock held.
 
-    /** Sends waiting batches of one broker group to a server, or backs off if all servers were tried. */
+    /**
+     * Sends the given batches to a replica of their broker group. If all replicas have already been tried, schedules a
+     * retry after a backoff delay instead.
+     */
     private void dispatch(List<PendingBatch> together) {
         PendingBatch first = together.get(0);
         Optional<HostPort> server = link.pick(first.target, first.tried);
@@ -234,7 +237,7 @@ public final class ProduceStreams implements AutoCloseable {
         link.later(0, () -> outcome.failed(failure));
     }
 
-    // --- Events.
+    // --- The following methods handle timer ticks and gRPC stream events.
 
     /** Fails expired batches, resends those that are due, and closes streams whose server is unresponsive. */
     private synchronized long checkBatches() {
@@ -351,8 +354,8 @@ public final class ProduceStreams implements AutoCloseable {
         private long correlations;
 
         /**
-         * This stream's registration with the detector of unresponsive leaders. Present while the server owes a
-         * response, even if the batches concerned have since timed out.
+         * The handle through which {@link UnresponsiveLeaderDetector} watches this gRPC stream. It is present while any
+         * request on the stream is unanswered, even if that request's batches have since timed out.
          */
         private Optional<UnresponsiveLeaderDetector.WatchedCall> owed = Optional.empty();
 

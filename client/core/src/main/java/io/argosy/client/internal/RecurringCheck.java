@@ -55,7 +55,7 @@ final class RecurringCheck {
     private void run() {
         synchronized (this) {
             if (!scheduled || link.nanoTime() - dueNanos < 0) {
-                return; // An earlier timer has superseded this one.
+                return; // This timer is obsolete: the task was rescheduled to run sooner.
             }
             scheduled = false;
         }

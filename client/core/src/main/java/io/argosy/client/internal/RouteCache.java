@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Caches topic routes, and refreshes them every 30 s and whenever a topic gains queues. Thread-safe. */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 final class RouteCache {
 
     private static final Logger log = LoggerFactory.getLogger(RouteCache.class);
@@ -28,8 +28,9 @@ final class RouteCache {
     private static final Duration REFRESH = Duration.ofSeconds(30);
 
     /**
-     * The minimum interval between route refreshes after a broker has reported new queues. Several refreshes may be
-     * needed, because name servers learn of new queues slightly later than producers do.
+     * The minimum interval between two refreshes of a topic's route, after a broker has reported that the topic has new
+     * queues. One refresh may not be enough, because the name servers, which serve routes, learn of new queues with a
+     * short delay.
      */
     private static final long AGAIN_NANOS = Duration.ofMillis(200).toNanos();
 
@@ -87,8 +88,8 @@ final class RouteCache {
     }
 
     /**
-     * Starts a new route lookup after a shared lookup has failed, if this caller's deadline has not passed. The shared
-     * lookup may have been started by another caller with a shorter timeout.
+     * Starts a new route lookup after one has failed, unless this caller's deadline has passed. Concurrent callers
+     * share one lookup, so the failed one may have had another caller's shorter timeout.
      */
     private CompletableFuture<TopicRoute> retry(String topic, long deadlineNanos, Throwable failure) {
         Throwable cause = CallFailure.unwrap(failure);

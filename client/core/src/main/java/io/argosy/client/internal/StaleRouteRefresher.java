@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * created again, or restored, can be in another broker group. Name servers learn of that shortly after the brokers, so
  * the lookup is repeated for about three seconds. Thread-safe.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class StaleRouteRefresher {
 
     /**
@@ -103,8 +103,9 @@ public final class StaleRouteRefresher {
      * Refreshes a topic's route several times over about three seconds. Called after a broker has told a consumer that
      * it does not have the topic.
      *
-     * <p>One refresh may be too early, and the consumer may get no second error to trigger another. A broker that
-     * auto-creates topics holds the next receive request until the topic exists, instead of rejecting it.
+     * <p>A single refresh may come before the name servers know the new route. The consumer cannot rely on a second
+     * error to trigger another refresh: a broker that auto-creates topics lets the next receive request wait instead of
+     * rejecting it.
      */
     public void watch(String topic) {
         if (watched.add(topic)) {

@@ -31,7 +31,7 @@ final class TimerThread implements ClientScheduler {
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // A guarded task logs its own failure.
+    @SuppressWarnings("FutureReturnValueIgnored") // The future is not needed: each task logs its own failure.
     public void after(long delayNanos, Runnable task) {
         timer.schedule(guarded(task), delayNanos, TimeUnit.NANOSECONDS);
     }

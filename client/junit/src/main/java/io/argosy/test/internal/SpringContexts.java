@@ -11,9 +11,9 @@ import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
 /**
- * Keeps Spring from giving an {@link ArgosyTest} class a cached application context of a test class without that
- * annotation. Such a context would connect to the application's own endpoints instead of the test cluster. Only Spring
- * loads this class.
+ * Stops Spring from reusing, for an {@link ArgosyTest} class, an application context that was cached for a test class
+ * without that annotation. Such a context would connect to the application's own endpoints instead of the test cluster.
+ * Only Spring loads this class.
  */
 public final class SpringContexts implements ContextCustomizerFactory {
 

@@ -16,7 +16,7 @@ record S3Location(String bucket, String prefix) {
     static S3Location parse(String url) {
         Matcher parts = URL.matcher(url);
         if (!parts.matches()) {
-            // The message does not repeat the URL, because users often put credentials into it by mistake.
+            // Leave the URL out of the error message, because users often put credentials into the URL by mistake.
             throw new IllegalArgumentException("Invalid backup URL: write it as s3://BUCKET or s3://BUCKET/PREFIX,"
                     + " without a server address, credentials or parameters.");
         }

@@ -90,7 +90,7 @@ final class S3Store implements ObjectStore {
                 .range("bytes=" + position + "-" + (position + length - 1))
                 .build();
         try {
-            // The request's deadline also covers the body, because the body is read inside the call.
+            // Read the object's body inside the SDK call, so that the call's timeout also covers the download.
             return Optional.of(client.getObject(request, (response, body) -> read(response, body, position, length)));
         } catch (SdkException e) {
             if (statusOf(e) == RANGE_NOT_SATISFIABLE) {
@@ -178,7 +178,8 @@ final class S3Store implements ObjectStore {
                 .httpClientBuilder(http)
                 .overrideConfiguration(override -> override.apiCallTimeout(options.requestTimeout()))
                 .forcePathStyle(options.s3PathStyle())
-                // Several compatible stores reject the SDK's checksum trailers. Content-MD5 protects uploads instead.
+                // Several S3-compatible servers reject the checksums that the AWS SDK appends to uploads by default.
+                // The Content-MD5 header protects uploads instead.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false));
@@ -240,7 +241,8 @@ final class S3Store implements ObjectStore {
                 && response.awsErrorDetails().errorCode() != null) {
             reason = response.awsErrorDetails().errorCode() + ": " + reason;
         } else if (reason.startsWith("Unable to load credentials")) {
-            // The SDK's message lists every provider of the chain, in about 2,000 characters.
+            // Replace the SDK's error message, which takes about 2,000 characters to list every credentials provider
+            // that it tried.
             reason = "no AWS credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a"
                     + " profile, an instance role or a web identity";
         }

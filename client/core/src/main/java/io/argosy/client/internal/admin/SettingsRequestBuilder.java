@@ -23,7 +23,8 @@ public final class SettingsRequestBuilder {
     private SettingsRequestBuilder() {}
 
     /**
-     * Returns the description of a topic that has the newest settings, which all broker groups will eventually adopt.
+     * Picks, among several broker groups' descriptions of one topic, the one with the newest settings. All broker
+     * groups will eventually adopt those settings.
      *
      * @param places the topic's description from each broker group that hosts it; must not be empty
      */
@@ -79,8 +80,8 @@ public final class SettingsRequestBuilder {
     }
 
     /**
-     * Returns whether any broker group ignored a requested change of the {@code ifAllFail} setting (backoff when all
-     * messages fail), as older broker versions do.
+     * Returns whether any broker group ignored the requested {@code ifAllFail} setting because it runs an older
+     * version. That setting controls whether delivery slows down while consumers fail to process every message.
      */
     public static boolean ignoredIfAllFail(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
         return change.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * <p>A batch for a broker group that is down moves to another group with the same message IDs, unless one of its
  * messages requires a specific queue. If the first group had stored the batch, its messages are duplicated.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSendBacklog> {
 
     private static final Logger log = LoggerFactory.getLogger(AccumulatingBatchSender.class);
@@ -58,8 +58,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private static final int SHARED_BYTES_MAX = 64 << 10;
 
     /**
-     * A request that combines several batches is normally limited to {@link #SHARED_BYTES_MAX}. It may be larger if its
-     * batches are, on average, at most this size.
+     * The average batch size up to which batches count as small. A produce request that combines small batches may
+     * exceed the normal size limit, {@link #SHARED_BYTES_MAX}.
      */
     private static final int SMALL_BATCH_BYTES = 8 << 10;
 
@@ -247,8 +247,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * a message that joined an old batch would lose much of its timeout.
      */
     private boolean accepts(SendBatch open, int messageBytes) {
-        // Use the timestamp of the last periodic expiry check as the current time, because reading the clock costs as
-        // much as adding the message.
+        // Reading the clock would cost as much as adding the message. So use the time of the last periodic timeout
+        // check as an approximation of the current time.
         return open.hasRoom(messageBytes, options.batchCountMax(), options.batchBytesMax())
                 && sweptNanos - open.createdNanos <= tenthNanos;
     }
@@ -506,13 +506,13 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
     /**
      * Chooses a new queue for a rejected batch, after the topic's route was refreshed. Returns the new queue's list of
-     * unsent batches. If the application chose the batch's queue, the unsent batches behind it move along, so that they
-     * stay in order.
+     * unsent batches. If the application had asked for a specific queue, the later unsent batches for the old queue are
+     * moved too, so that they stay in order.
      */
     private Optional<QueueSendBacklog> followRoute(SendBatch batch) {
         QueueSendBacklog from = batch.backlog;
-        // Batches of delayed or transactional messages need version 2 of the batch format. The client learns whether a
-        // broker group supports it only shortly after it learns the route. Until then, do not move the batch.
+        // Do not move a batch of delayed or transactional messages until the target broker group is known to support
+        // version 2 of the batch format. The client learns that shortly after it learns the route.
         Optional<QueueSendBacklog> target = from.topic
                 .afterRefresh(batch)
                 .map(to -> !batch.messages.isPending() || link.takesBatchVersion2(to.queue.group()) ? to : from);
@@ -551,7 +551,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         departures.releaseBytes(batch.sizeBytes());
     }
 
-    // --- Failover between broker groups.
+    // --- The following methods move batches from a broker group that is down to another one.
 
     private void watch() {
         if (!watching) {
@@ -635,7 +635,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         List<SendBatch> taken = new ArrayList<>(0);
         for (SendBatch batch : unfinished) {
             if (!meant.test(batch)) {
-                break; // The remaining batches are newer.
+                break; // The list is oldest first, so no later batch can match either.
             }
             if (batch.backlog.waiting.remove(batch)) {
                 unfinished.remove(batch.link);

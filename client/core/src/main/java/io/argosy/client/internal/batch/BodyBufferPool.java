@@ -11,8 +11,8 @@ final class BodyBufferPool {
     private static final int FRESH_BYTES = 4 << 10;
 
     /**
-     * The pool accepts a small array, meaning one that never grew beyond its initial size, while it holds fewer arrays
-     * than this. The limit is high because, with many queues, one response frees hundreds of small arrays.
+     * The pool size up to which small arrays are kept for reuse. An array is small if it never grew beyond its initial
+     * size. The limit is high because, with many queues, one broker response frees hundreds of small arrays.
      */
     private static final int SMALL_KEPT_MAX = 2048;
 

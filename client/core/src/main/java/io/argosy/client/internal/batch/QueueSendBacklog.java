@@ -14,8 +14,8 @@ final class QueueSendBacklog extends SendLane<SendBatch> {
     final RouteQueue queue;
     final QueueRef ref;
     /**
-     * The list node that links this object into one of its topic's two lists: the queues that are ready to send, or
-     * those still waiting for more messages (lingering).
+     * The list node of this queue. Each topic has a list of queues that are ready to send, and a list of queues that
+     * wait for more messages (linger). This node is in at most one of them.
      */
     final IntrusiveList.Link<QueueSendBacklog> link = new IntrusiveList.Link<>(this);
     /**
@@ -30,8 +30,8 @@ final class QueueSendBacklog extends SendLane<SendBatch> {
 
     /**
      * The queue that has replaced this one after a route change, for example because the topic moved to another broker
-     * group. It is the queue at the same index in the new route. Empty unless the old and new routes have the same
-     * number of queues.
+     * group. The replacement is the queue at the same index in the new route. Empty if there was no such change, or if
+     * the number of queues changed.
      */
     Optional<Successor> successor = Optional.empty();
 

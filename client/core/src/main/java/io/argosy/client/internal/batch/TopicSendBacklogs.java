@@ -36,8 +36,8 @@ public final class TopicSendBacklogs {
     private List<QueueSendBacklog> writable = List.of();
     private List<String> groups = List.of();
     /**
-     * The topic's route as last applied, or null before the first. It is kept to skip the update when a refresh returns
-     * the same route, as most do.
+     * The most recent route of the topic, or null if none is known yet. Most route refreshes return the same route, and
+     * comparing with this field lets them be skipped.
      */
     @Nullable
     private TopicRoute learned;
@@ -71,8 +71,9 @@ public final class TopicSendBacklogs {
     boolean timerArmed;
 
     /**
-     * The highest batch sequence number used for any queue that has left the route. If such a queue returns, numbering
-     * continues from this value, because the cluster would discard a batch with a lower number as a duplicate.
+     * The highest batch sequence number sent to any queue that has since disappeared from the topic's route. If such a
+     * queue reappears, its numbering continues from this value, because the broker would discard a batch with a lower
+     * number as a duplicate.
      */
     long sequenceOfRemoved;
     /** The time at which the last request was sent. */

@@ -29,9 +29,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * Sends ordered messages as batches, one batch per queue. Thread-safe.
  *
  * <p>To deduplicate retries, the cluster remembers only the latest sequence number of each producer ID and queue. One
- * producer ID may therefore have only one batch per queue in flight. A topic has several parallel send pipelines
- * ({@link OrderedLane}), which may write to the same queue. Pipelines with different numbers thus use different
- * instances of this class, each with its own producer ID.
+ * producer ID may therefore have only one batch per queue in flight. But a topic has several parallel send pipelines
+ * ({@link OrderedLane}), which may write to the same queue. Each of these pipelines therefore uses a different instance
+ * of this class, with its own producer ID.
  */
 final class OrderedBatchSender implements AutoCloseable {
 
@@ -146,11 +146,11 @@ final class OrderedBatchSender implements AutoCloseable {
     }
 
     /**
-     * Returns whether the failure proves that the batch was never stored. A rejection normally proves that only if no
+     * Returns whether the failure proves that the batch was never stored. Normally, a rejection proves this only if no
      * earlier attempt had an unknown outcome.
      *
-     * <p>The error ILLEGAL_MESSAGE_GROUP always proves it. The broker checks for duplicates before it validates message
-     * groups, so a batch that it had already stored would not get this error.
+     * <p>The error ILLEGAL_MESSAGE_GROUP is proof even then. The broker checks for duplicates first, so a batch that it
+     * had already stored would never get this error.
      */
     private static boolean isNeverStored(CallFailure failure) {
         return failure.isRejection()

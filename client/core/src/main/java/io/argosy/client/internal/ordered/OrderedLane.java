@@ -18,8 +18,8 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     long waitingBytes;
 
     /**
-     * The number of queues among which the broker distributes message groups (ordering keys), from its last response.
-     * The client needs it to work out each message's queue and so to build batches. While it is 0, meaning unknown,
+     * The number of queues over which the topic's message groups (ordering keys) are hashed, as the broker last
+     * reported. The client needs it to compute each message's queue, and so to build batches. While it is unknown (0),
      * messages are sent individually.
      */
     int groupQueues;
@@ -39,8 +39,8 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     long retryAtNanos;
 
     /**
-     * The highest {@link OrderedMessage#sequence} among the messages that this send pipeline has sent. It is used to
-     * detect that rerouting an older message here would break the order.
+     * The highest {@link OrderedMessage#sequence} among the messages that this send pipeline has sent. A message with a
+     * lower number must not be rerouted to this pipeline, because it would arrive out of order.
      */
     long sentSequenceMax;
 

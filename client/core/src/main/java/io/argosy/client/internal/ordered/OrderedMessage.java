@@ -108,8 +108,8 @@ final class OrderedMessage extends PendingSend {
     }
 
     /**
-     * Returns whether this message may still be sent in a batch. It may not once it has been encoded for individual
-     * sending, because a batch would give it a new message ID and a retry must keep the old one.
+     * Returns whether this message may still be sent in a batch. Returns false once the message has been encoded for
+     * individual sending. A retry must keep its message ID, and a batch would assign a new one.
      */
     boolean fitsInBatch() {
         return single.encoded == null;

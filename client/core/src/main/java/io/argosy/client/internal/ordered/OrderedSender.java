@@ -71,9 +71,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private static final int COUNT_MAX = 4096;
 
     /**
-     * The interval at which a paused send pipeline checks whether it may resume. A pipeline pauses after the topic has
-     * moved to another broker group. To preserve order, it waits until the older messages sent to the previous broker
-     * group have finished.
+     * The interval at which a paused send pipeline (a FIFO list of unsent messages) checks whether it may resume. After
+     * a topic has moved to another broker group, sending pauses until the messages sent to the previous broker group
+     * have succeeded or failed. This preserves their order.
      */
     private static final long FORMER_LANE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -154,7 +154,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         });
     }
 
-    // --- Scheduling.
+    // --- The following methods decide when queued messages are sent.
 
     @Override
     protected void makeReady(OrderedLane lane) {
@@ -230,8 +230,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         private final int groupQueues;
 
         /**
-         * The value of {@code groupQueues} for the next request of the same send pipeline. A value of 0 makes that
-         * request send its messages individually instead of in batches.
+         * The queue count that the next request will use to split its messages into one batch per queue. A value of 0
+         * makes that request send its messages individually instead.
          */
         private int groupQueuesAfter;
 
@@ -301,8 +301,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     /**
-     * Builds the next request from the messages queued in a ready send pipeline. A request has a single deadline, so
-     * messages whose own deadline is much later are left for a later request.
+     * Builds the next send request from one of the message lists (lanes) that are ready to send. All messages in a
+     * request share one deadline, so messages whose own deadline is much later are left for a later request.
      */
     @Override
     public InFlightLimiter.Request next() {
@@ -348,7 +348,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         return repeatable - send.deadlineNanos < 0 ? repeatable : send.deadlineNanos;
     }
 
-    // --- Requests.
+    // --- The following methods send requests and handle their responses.
 
     private void sendIndividually(Request request) {
         SendMessageRequest.Builder message = SendMessageRequest.newBuilder();
@@ -469,7 +469,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * Completes a request whose results are known. If the broker rejected some messages because of a stale route, the
      * route is refreshed first. Later messages wait meanwhile, which preserves the order.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // The refresh never fails.
+    @SuppressWarnings("FutureReturnValueIgnored") // The route refresh never fails, so its future is ignored.
     private void finish(Request request) {
         if (request.misrouted.isEmpty()) {
             complete(request, false);

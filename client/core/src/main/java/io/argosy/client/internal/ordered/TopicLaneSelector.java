@@ -185,11 +185,12 @@ final class TopicLaneSelector {
     }
 
     /**
-     * Returns whether the given send pipeline (lane) must pause to preserve message order. Called with the lock held.
+     * Returns whether the given lane (a FIFO list of unsent messages) must pause to preserve message order. Called with
+     * the lock held.
      *
-     * <p>After a topic has moved, older messages may still be unfinished in the matching lane of its previous broker
-     * group. If that broker group rejects them, they move to the given lane and must be sent first. The lane therefore
-     * waits for them, unless the previous broker group is down.
+     * <p>After a topic has moved, older messages may still be on their way to its previous broker group. If that broker
+     * group rejects them, they are rerouted to the given lane and must be sent first. The lane therefore waits for
+     * their outcome, unless the previous broker group is down.
      */
     boolean awaitsFormerLane(OrderedLane lane) {
         List<String> current = places.route.groups();

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Keeps all queues of a topic assigned, including those added later, so that no message is skipped. Thread-safe. */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class NewQueueAutoAssigner {
 
     private static final Logger log = LoggerFactory.getLogger(NewQueueAutoAssigner.class);
@@ -44,8 +44,9 @@ public final class NewQueueAutoAssigner {
     }
 
     /**
-     * Returns whether this topic route has already been fully applied, so that the caller can skip it. Skipping matters
-     * because most refreshes return an unchanged route, which may have 50,000 queues.
+     * Returns whether this object has already started and stopped reading queues as the given route requires, so that
+     * the caller can skip the route. Skipping matters because most refreshes return an unchanged route, which may have
+     * 50,000 queues.
      */
     boolean follows(TopicRoute route) {
         return route.equals(followed) && known.size() == route.queues().size();

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>A revoked queue is released by the application thread that polls the consumer, because only that thread knows when
  * the polled messages have been processed. The leader is told of the release after the queue's offset is committed.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class QueueAssignmentPoller {
 
     private static final Logger log = LoggerFactory.getLogger(QueueAssignmentPoller.class);
@@ -46,9 +46,9 @@ public final class QueueAssignmentPoller {
     static final Duration WAIT = Duration.ofSeconds(2);
 
     /**
-     * How long the consumer may keep its assigned queues without hearing from the leader. This lease is counted from
-     * the time at which the consumer sent its last answered request. The leader waits 2 s longer before it gives the
-     * queues to another consumer.
+     * How long the consumer may keep its assigned queues without hearing from the leader. The time counts from when the
+     * consumer sent the last request that the leader answered. The leader waits 2 s longer before it gives the queues
+     * to another consumer.
      */
     static final Duration LEASE = Duration.ofSeconds(8);
 
@@ -129,14 +129,14 @@ public final class QueueAssignmentPoller {
     private final AssignmentOwner reading;
     private final String what;
 
-    // Guarded by this.
+    // This consumer's queues, by queue ID. Guarded by this object's monitor.
     private final Map<Integer, HeldQueue> holds = new TreeMap<>();
     private final Set<QueueRef> lost = new HashSet<>();
     private CompletableFuture<Void> releasing = CompletableFuture.allOf();
     private @Nullable ServerStreamingCall<ShareQueuesRequest, ShareQueuesResponse> call;
     /**
-     * A counter that is incremented for each assignment request and each delay between requests. A response or timer
-     * that carries an older value is stale, and is ignored.
+     * A generation number, incremented whenever an assignment request is sent or a timer for the next request is
+     * started. A response or timer with an older number is stale, and is ignored.
      */
     private int turn;
 
@@ -209,7 +209,8 @@ public final class QueueAssignmentPoller {
                 ShareQueuesResponse::getStatus);
     }
 
-    // --- Assignment requests to the leader. All but the response callbacks are called with the lock held.
+    // --- The following methods request this consumer's queue assignment from the leader. Except for the response
+    // callbacks, they are called with the lock held.
 
     private ShareQueuesRequest.Builder buildRequest(Duration wait) {
         return ShareQueuesRequest.newBuilder()
@@ -329,7 +330,8 @@ public final class QueueAssignmentPoller {
             return;
         }
         hold.read = true;
-        // Signal first, so that the application is notified of the queue before it can poll a message from it.
+        // Report the assignment before starting to read, so that the application is notified of the queue before it can
+        // poll a message from it.
         reading.changed();
         reading.begin(hold.queue, offset);
     }
@@ -367,8 +369,9 @@ public final class QueueAssignmentPoller {
     }
 
     /**
-     * Returns the queues that are being revoked, including those already dropped because this consumer's lease on them
-     * expired. Call {@link #releaseRevoked} once the application has processed the messages that it polled from them.
+     * Returns the queues that are being taken away from this consumer. This includes queues that it has already lost
+     * because it had no contact with the leader for too long. Call {@link #releaseRevoked} once the application has
+     * processed the messages polled from these queues.
      */
     synchronized Set<QueueRef> takeRevoked() {
         Set<QueueRef> leaving = new HashSet<>(lost);
@@ -412,8 +415,8 @@ public final class QueueAssignmentPoller {
     }
 
     /**
-     * Commits an offset. Retries stop when this consumer's lease on the queue expires, because another consumer may
-     * then have committed a later offset.
+     * Commits an offset. Retries stop once this consumer has been out of contact with the leader long enough to lose
+     * the queue. Another consumer may then have committed a later offset.
      */
     private CompletableFuture<?> commit(QueueRef queue, long offset) {
         Duration left = Duration.ofNanos(Math.max(1, leaseEndNanos - link.nanoTime()));
@@ -474,8 +477,8 @@ public final class QueueAssignmentPoller {
     }
 
     /**
-     * Drops all assigned queues if this consumer's lease on them has expired, because the leader is about to assign
-     * them to other members of the consumer group.
+     * Drops all assigned queues if the leader has not responded for {@link #LEASE}, because the leader is then about to
+     * assign them to other members of the consumer group.
      */
     void checkLease() {
         if (link.nanoTime() - leaseEndNanos >= 0) {

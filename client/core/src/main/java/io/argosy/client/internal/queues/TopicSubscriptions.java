@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * The subscriptions of a pull consumer, with one {@link QueueAssignmentPoller} per topic and broker group. Thread-safe, but only
  * one thread may poll.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The unused future's whenComplete callback handles failures.
+@SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class TopicSubscriptions {
 
     private static final Logger log = LoggerFactory.getLogger(TopicSubscriptions.class);
@@ -89,7 +89,10 @@ public final class TopicSubscriptions {
         return topics;
     }
 
-    /** Throws an {@link IllegalStateException} if the topic is subscribed, so that the cluster assigns its queues. */
+    /**
+     * Throws an {@link IllegalStateException} if the consumer has subscribed to the topic. The cluster assigns the
+     * queues of a subscribed topic, so the application may not assign them itself.
+     */
     public void requireUnsubscribed(String topic) {
         if (topics.contains(topic)) {
             throw new IllegalStateException("topic " + topic + " is subscribed: the cluster assigns its queues");
@@ -202,7 +205,7 @@ public final class TopicSubscriptions {
                 claim.releaseRevoked(finished);
             }
             if (!finished) {
-                changed.set(true); // The remaining changes must still be reported.
+                changed.set(true); // The next poll must report the remaining assignment changes.
             }
         }
         Set<QueueRef> arrived = new HashSet<>();
@@ -213,7 +216,7 @@ public final class TopicSubscriptions {
         for (QueueAssignmentPoller claim : all) {
             Optional<CallFailure> problem = claim.problem();
             if (problem.isPresent()) {
-                changed.set(true); // Other pollers may have failures to report too.
+                changed.set(true); // Check again on the next poll: there may be more errors to report.
                 throw problem.get();
             }
         }

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class FlushTracker {
 
     /**
-     * The number of unfinished sends, plus one until {@link #complete} is called. The extra one keeps the count above
-     * zero while sends can still be added.
+     * The number of unfinished sends, plus one until {@link #complete} is called. That extra 1 keeps the count from
+     * reaching zero while sends can still be added.
      */
     private final AtomicInteger open = new AtomicInteger(1);
 

@@ -119,8 +119,8 @@ public final class InFlightLimiter {
     }
 
     /**
-     * Stops counting one of the source's requests as in flight, after all messages in it have completed. The caller
-     * must hold the limiter's lock.
+     * Records that a request built by the given source is no longer in flight, because all its messages have completed.
+     * The caller must hold the limiter's lock.
      */
     public void releaseRequest(RequestSource source) {
         requests--;

@@ -38,7 +38,10 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected final int firstQueue;
     protected final long lingerNanos;
     protected final long deliveryNanos;
-    /** A tenth of the delivery timeout. An unsent message with less time than this left is failed instead of sent. */
+    /**
+     * A tenth of the delivery timeout. If an unsent message is closer than this to its deadline, the producer fails the
+     * message instead of sending it.
+     */
     protected final long tenthNanos;
 
     protected FlushTracker flushing = new FlushTracker();
@@ -93,8 +96,9 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected abstract void skipLinger();
 
     /**
-     * Removes and returns the unsent messages or batches that match the predicate, oldest first. Each FIFO list of
-     * unsent elements is scanned only up to its first element that does not match.
+     * Removes and returns the unsent messages or batches that match the predicate, oldest first. The search stops
+     * early, so the predicate must be like "has timed out": if it does not match an element, it must not match a newer
+     * one.
      */
     protected abstract List<M> takeWaiting(Predicate<M> meant);
 
@@ -164,9 +168,9 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     }
 
     /**
-     * Fails the unsent messages that have less than a tenth of their delivery timeout left. Sent that late, a message
-     * would reach the cluster but time out before the response arrives. Under overload, every message would end that
-     * way.
+     * Fails the unsent messages that have less than a tenth of their delivery timeout left. If they were sent now, they
+     * would reach the cluster but time out before the response arrives. Under overload, all messages would then time
+     * out with an unknown outcome.
      */
     private void failExpired() {
         List<M> late;

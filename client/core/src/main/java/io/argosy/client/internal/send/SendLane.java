@@ -11,8 +11,8 @@ public class SendLane<M> {
 
     public enum State {
         /**
-         * No request is in flight or ready to send. In an {@code OrderedLane}, messages may still be queued until a
-         * timer fires.
+         * No request is in flight or ready to send. The subclass {@code OrderedLane} also uses this state while its
+         * messages wait for a timer.
          */
         IDLE,
         /** Messages are waiting for the linger time, so that a larger batch can form. */

@@ -6,8 +6,8 @@ import io.argosy.client.SendReceipt;
 import io.argosy.client.internal.CallFailure;
 
 /**
- * The producer operations that its request-sending components call: releasing send buffer space, and creating receipts
- * and exceptions for the application. Thread-safe.
+ * Callbacks from the classes that send requests to the producer that owns them. They release send buffer space, and
+ * create receipts and exceptions for the application. Thread-safe.
  */
 public interface SenderToProducerCallbacks {
 
