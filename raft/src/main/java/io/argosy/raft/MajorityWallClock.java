@@ -263,9 +263,9 @@ public final class MajorityWallClock implements InstantSource {
             return;
         }
         compared = true;
-        // If the replicas' clocks have no clear majority, the clock closest to a reference time wins. The reference is
-        // the time passed to remember(), if that call was recent. Otherwise it is the time that this replica has been
-        // using so far.
+        // If the replicas' clocks have no clear majority, trust the clock that is closest to a reference time. The
+        // reference is the past group time that remember() supplied, if that call was recent. Otherwise it is the time
+        // that this replica has been using so far.
         boolean isNews = nanos - rememberedNanos <= HOLDS_NANOS;
         long soFar = isNews ? rememberedOffset.orElse(now.offsetMillis) : now.offsetMillis;
         rememberedOffset = OptionalLong.empty();

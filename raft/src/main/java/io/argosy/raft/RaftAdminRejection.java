@@ -40,9 +40,9 @@ public record RaftAdminRejection(Reason reason, String text) {
         /** The replica lags too far behind the leader. */
         NOT_CAUGHT_UP,
         /**
-         * A replica was restored from a snapshot and is still fetching the older log entries (D2). Until it has them,
-         * it cannot be promoted or made the leader. No other voter can be removed either, because it may have the last
-         * copy of those entries.
+         * A replica that installed a snapshot is still fetching the log entries from before that snapshot (D2). Until
+         * it has them, it cannot be promoted or made the leader. No other voter can be removed either, because that
+         * voter may have the last copy of those entries.
          */
         HOLLOW,
         UNREACHABLE,

@@ -31,7 +31,7 @@ public record RaftConfig(
         StorageConfig storage) {
 
     public RaftConfig {
-        // Sorted by ID, because a simulated run must not depend on hash order.
+        // Sort the peers by replica ID, so that simulation tests are deterministic and do not depend on hash order.
         peers = Collections.unmodifiableMap(new TreeMap<>(peers));
         if (!peers.containsKey(self)) {
             throw new IllegalArgumentException("peers " + peers.keySet() + " must include this replica, " + self);

@@ -49,7 +49,10 @@ public final class Archive {
         return groups;
     }
 
-    /** Returns the timelines that have begun and not expired, oldest first. */
+    /**
+     * Returns the backup's timelines (continuous histories of the Raft log) that have been created and not deleted,
+     * oldest first.
+     */
     public List<Timeline> timelines() throws IOException {
         List<Timeline> timelines = new ArrayList<>();
         for (Journal journal : journals()) {
@@ -62,9 +65,10 @@ public final class Archive {
     }
 
     /**
-     * Opens a timeline, or returns empty if it has not begun.
+     * Opens a timeline (one continuous history of the Raft log) for reading, or returns empty if it has not been
+     * created.
      *
-     * @throws ExpiredTimelineException if the timeline was sealed and has been deleted
+     * @throws ExpiredTimelineException if the timeline was closed to writes and later deleted
      */
     public Optional<Timeline> timeline(UUID id) throws IOException {
         return open(journal(id));
@@ -72,10 +76,10 @@ public final class Archive {
 
     /**
      * Returns the timeline (log history) to restore by default, which is the one that is still open for writes. If none
-     * is open, returns the newest one that no other timeline continues.
+     * is open, returns the newest timeline from which no other has branched off.
      *
-     * @throws ArchiveException if several timelines are not sealed, because they are unrelated histories; or if one is
-     *     unreadable, because it may be the newest
+     * @throws ArchiveException if several timelines are open for writes, because they are unrelated histories; or if a
+     *     timeline is unreadable, because it may be the newest
      */
     public Optional<Timeline> currentTimeline() throws IOException {
         List<Timeline> all;
@@ -111,9 +115,10 @@ public final class Archive {
     }
 
     /**
-     * Opens a timeline for writing, or returns empty if it has not begun.
+     * Opens a timeline (one continuous history of the Raft log) for writing, or returns empty if it has not been
+     * created.
      *
-     * @throws ArchiveException if the timeline has another owner
+     * @throws ArchiveException if the timeline belongs to another owner
      */
     public Optional<JournalWriter> resume(UUID id, TimelineOwner owner) throws IOException {
         Optional<Timeline> timeline = timeline(id);
@@ -127,9 +132,10 @@ public final class Archive {
     }
 
     /**
-     * Opens a timeline for writing, and first creates it without a parent if it does not exist.
+     * Opens a timeline (one continuous history of the Raft log) for writing. If the timeline does not exist, it is
+     * first created, and shares no data with earlier timelines.
      *
-     * @param start the entry after which the first chunk begins
+     * @param start the log entry after which a newly created timeline begins
      */
     public JournalWriter begin(UUID id, TimelineOwner owner, LogPosition start, long nowMillis) throws IOException {
         Optional<JournalWriter> existing = resume(id, owner);
@@ -189,7 +195,8 @@ public final class Archive {
                         .toList(),
                 users,
                 Optional.empty());
-        // The checksum is left out, because a restore replaces the membership entries of the parent's log.
+        // Do not record the checksum of the entry at the branch point. That entry may be a Raft membership entry, whose
+        // content a restore replaces.
         LogPosition fork = parent.positionAt(forkIndex);
         LogPosition last = new LogPosition(forkIndex, fork.term(), fork.timeMillis(), 0);
         return create(id, owner, JournalRecord.first(last, lastRecord.chunkBytes(), catalog));
@@ -216,9 +223,10 @@ public final class Archive {
     }
 
     /**
-     * Deletes the timelines that were sealed (closed to writes) at or before the cutoff. A timeline is kept while a
-     * remaining timeline uses its objects. No timeline expires unless the backup has an open, restorable one. A small
-     * marker of each deleted timeline stays, so that its former writer cannot resume it.
+     * Deletes the timelines (log histories) that were closed to writes at or before the cutoff. A timeline is kept
+     * while a remaining timeline uses its objects. Nothing expires unless the backup has another timeline that is open
+     * for writes and restorable. A small marker of each deleted timeline stays, so that its former writer cannot resume
+     * writing.
      *
      * @return the number of deleted objects
      */
@@ -248,7 +256,8 @@ public final class Archive {
     }
 
     /**
-     * Checks every timeline: the journal's hash chain, and the presence and size of every listed object.
+     * Checks the whole backup for damage. The journal, which lists the backup's objects, must form an unbroken hash
+     * chain. Every listed object must exist and have the expected size.
      *
      * @param readContents whether to also download every object and check its hash
      */
@@ -256,15 +265,19 @@ public final class Archive {
         return new ArchiveVerifier(readContents, progress).verify(journals());
     }
 
-    /** Like {@link #verify(boolean, VerificationProgress)}, for one timeline and the objects that it inherits. */
+    /**
+     * Like {@link #verify(boolean, VerificationProgress)}, but checks only one timeline (log history), including the
+     * objects that it shares with earlier timelines.
+     */
     public VerificationReport verify(UUID id, boolean readContents, VerificationProgress progress) throws IOException {
         return new ArchiveVerifier(readContents, progress).verify(List.of(journal(id)));
     }
 
     /**
-     * Writes a small object that other replicas can look for, and checks that the store does not overwrite it.
+     * Writes a small test object that other replicas can look for in their object store. Also checks that the store
+     * rejects a second write of that object.
      *
-     * @throws ArchiveException if the store ignores the create-only condition
+     * @throws ArchiveException if the store allows an existing object to be overwritten
      */
     public void writeProbe(UUID id) throws IOException {
         store.create(probeKey(id), ByteBuffer.allocate(0));

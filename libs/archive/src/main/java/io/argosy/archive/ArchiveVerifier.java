@@ -74,7 +74,7 @@ final class ArchiveVerifier {
         private final VerifiedStore store;
         private final long totalSteps;
 
-        /** The entries that damage has made unreadable. */
+        /** The ranges of log entries that cannot be restored, because a backup object is damaged or missing. */
         private final List<Gap> lost = new ArrayList<>();
 
         private final Map<String, Long> pieceSizes = new HashMap<>();
@@ -122,7 +122,8 @@ final class ArchiveVerifier {
             Journal journal = timeline.journal();
             String affects = "no data, but a loss of the newest journal records would go unnoticed";
             List<Long> markers = journal.markers();
-            // List again before reporting. The writer creates a new head marker and then deletes the old one, and a
+            // A head marker is an empty object that names the newest journal record. List the markers a second time
+            // before reporting that there is none. The writer creates a new marker and then deletes the old one, and a
             // concurrent directory listing can miss both.
             if (markers.isEmpty()
                     && journal.markers().isEmpty()
@@ -183,8 +184,8 @@ final class ArchiveVerifier {
         }
 
         /**
-         * Reports a run of damaged journal records. {@code before} and {@code after} are the log positions that the
-         * intact records on either side give.
+         * Reports consecutive damaged journal records. The affected log entries lie between {@code before} and
+         * {@code after}, two positions that are taken from the neighboring intact records.
          */
         private void reportRecords(
                 List<DamagedObjectException> damaged, JournalSection section, LogPosition before, LogPosition after)
@@ -301,8 +302,8 @@ final class ArchiveVerifier {
         }
 
         /**
-         * Records that a range of log entries is unreadable. Adjacent ranges are merged. Once the list is full, every
-         * new range is merged into the last one.
+         * Records that a range of log entries is unreadable. Adjacent ranges are merged. To bound memory, only a
+         * limited number of ranges is kept; after that, each new range extends the last one.
          */
         private void lose(LogPosition previous, LogPosition last) {
             int newest = lost.size() - 1;
@@ -319,7 +320,7 @@ final class ArchiveVerifier {
             }
         }
 
-        /** Returns the position, or the section's last log index if the position lies beyond it. */
+        /** Returns the given log position, capped at the last log index that this range of journal records covers. */
         private LogPosition clip(LogPosition position, JournalSection section) {
             return position.index() <= section.lastIndex()
                     ? position

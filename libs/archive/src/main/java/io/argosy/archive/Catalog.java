@@ -5,8 +5,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The metadata of a backup timeline: everything except the list of its chunks of log entries. A journal record that
- * changes the catalog holds a complete copy, so a reader needs only the newest such record.
+ * The metadata of a backup timeline (one continuous history of the Raft log), such as its owner and checkpoints. It
+ * does not list the uploaded log entries. Every change writes a complete copy of the catalog to the backup's journal,
+ * so a reader needs only the newest copy.
  *
  * @param retained where the unexpired log entries begin
  * @param checkpoints the checkpoints in ascending order of their index; the log entries that they need have not expired

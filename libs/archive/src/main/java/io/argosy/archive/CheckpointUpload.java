@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Uploads the files of a checkpoint, one piece per step, so that the caller can throttle, report and cancel. A step
- * that fails may be repeated. Not thread-safe.
+ * Uploads the files of a checkpoint (state machine snapshot) in pieces. Each step uploads one piece, so that the caller
+ * can throttle the upload, report its progress or cancel it. A step that fails may be repeated. Not thread-safe.
  */
 public final class CheckpointUpload {
 
@@ -31,7 +31,7 @@ public final class CheckpointUpload {
     private final Deque<Path> remainingFiles = new ArrayDeque<>();
     private final long totalBytes;
 
-    /** The pieces that are already in the store. */
+    /** The pieces of checkpoint files that are already in the object store and need no upload, by content hash. */
     private final Map<Sha256, ObjectRef> storedPieces = new HashMap<>();
 
     private final List<CheckpointManifest.StateFile> doneFiles = new ArrayList<>();
@@ -66,7 +66,8 @@ public final class CheckpointUpload {
         totalBytes = bytes;
         if (base.isPresent()) {
             for (ObjectRef piece : CheckpointManifest.read(store, base.get()).pieces()) {
-                // A piece under an older encryption key is uploaded again, so that the key can be retired.
+                // Reuse a stored file piece only if the newest encryption key encrypted it. Other pieces are uploaded
+                // again, so that older keys can be retired.
                 if (piece.key().endsWith(store.fingerprint(piece.hash()))) {
                     storedPieces.put(piece.hash(), piece);
                 }

@@ -6,7 +6,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The content of a chunk object: the position of the preceding entry, the entry headers, and then the payloads. */
+/**
+ * A run of consecutive log entries that is backed up as one object. The object holds the position of the entry before
+ * the run, then all entry headers, and then all payloads.
+ */
 record Chunk(LogPosition previous, List<ArchivedEntry> entries) {
 
     static final int ENTRY_HEADER_BYTES = 25;

@@ -8,13 +8,17 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Makes the JVM compile AES-GCM before it processes much data. The JVM uses the processor's AES instructions only in
- * methods that have been called thousands of times, and is about 50 times slower until then. With one call per 64 KiB
- * block, the first 200 MB would cost a new leader several CPU seconds. The same number of tiny calls takes 0.1 s.
+ * Triggers JIT compilation of AES-GCM before much backup data is encrypted. The JVM uses the processor's AES
+ * instructions only in methods that have been called thousands of times, and is about 50 times slower until then. Real
+ * data makes only one call per 64 KiB, so the first 200 MB would cost a new leader several CPU seconds. This class
+ * makes the same number of calls with tiny inputs, which takes 0.1 s.
  */
 final class CipherWarmUp {
 
-    /** Smaller objects do not justify the warm-up, for example in a short command or an idle broker group. */
+    /**
+     * The smallest backup object that triggers the JIT warm-up of the cipher. A process with only smaller objects, such
+     * as a short command or an idle broker, would not benefit.
+     */
     private static final int OBJECT_BYTES_MIN = 1 << 20;
 
     private static final int CALLS = 20_000;

@@ -8,8 +8,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the entries of a timeline in order, one chunk per call. Its memory is bounded by the read-ahead, whatever the
- * size of the archive. After an exception, the next call continues at the same entry. Not thread-safe.
+ * Reads backed-up log entries in order. Each call returns entries from one backup object. Only a limited number of
+ * objects is downloaded ahead, so memory use does not depend on the size of the backup. After an exception, the next
+ * call continues at the same entry. Not thread-safe.
  */
 public final class EntryReader {
 
@@ -19,7 +20,7 @@ public final class EntryReader {
     /** The result of {@link EntryReader#next()}. */
     public sealed interface Result {}
 
-    /** At least one entry, and the entry that precedes the first. */
+    /** A nonempty list of consecutive log entries, with the position of the entry just before them. */
     public record Entries(LogPosition previous, List<ArchivedEntry> entries) implements Result {}
 
     /** The whole range has been read. */
@@ -116,7 +117,8 @@ public final class EntryReader {
                 if (pending.isEmpty()) {
                     throw e;
                 }
-                // The caller first gets the entries before the failure. A later call repeats the failed read.
+                // Do not throw yet, so that the caller first gets the entries that are already being downloaded. A
+                // later call repeats the failed read.
                 cursor = null;
                 return;
             }

@@ -15,9 +15,10 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outer format of every object: a header, then the content in blocks that each end with a tag. The tag is that of
- * AES-256-GCM, or a checksum if the object is not encrypted. It covers the header, the object's key and the block's
- * number, so a block is valid in only one place of one object.
+ * The storage format of every backup object: a header, followed by the content in blocks. Each block ends with an
+ * integrity tag, which is the AES-256-GCM tag, or a checksum if the object is not encrypted. The tag also covers the
+ * header, the object's key in the store and the block's number. A block that is moved to another position or object
+ * therefore fails its check.
  */
 final class Envelope {
 
@@ -32,15 +33,18 @@ final class Envelope {
 
     private Envelope() {}
 
-    /** Returns the size of the object that holds this much content. Empty content has one block. */
+    /**
+     * Returns the stored size of an object with this much content, including the header and the integrity tag of each
+     * block. Empty content counts as one block.
+     */
     static long storedBytes(long contentBytes) {
         return HEADER_BYTES + contentBytes + TAG_BYTES * blocks(contentBytes);
     }
 
     /**
-     * Returns the object for some content. The salt is derived from the object's key and the content's hash. Equal
-     * input therefore gives equal bytes, and different input never shares an AES key. The content is
-     * encrypted while the result is read, so it must not change until the object is stored.
+     * Returns the bytes to store for the given content. The salt for the object's AES key is derived from the object's
+     * name in the store and the content's hash. Equal input therefore gives equal bytes, and different inputs never
+     * share an AES key. The content is encrypted lazily, so it must not change until the object is stored.
      */
     static ObjectContent wrap(String key, List<ByteBuffer> content, Sha256 hash, ArchiveKeys.Key master) {
         long contentBytes = content.stream().mapToLong(ByteBuffer::remaining).sum();
@@ -61,7 +65,10 @@ final class Envelope {
                         header, content, contentBytes, new BlockCipher(key, header, contentBytes, master)));
     }
 
-    /** Checks an object and returns its content, which overwrites the start of the array. */
+    /**
+     * Verifies and decrypts a stored object, and returns its content. This works in place: the content overwrites the
+     * start of the given array.
+     */
     static ByteBuffer unwrap(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
         ByteBuffer header = ByteBuffer.wrap(stored);
         if (stored.length < HEADER_BYTES) {
@@ -120,7 +127,10 @@ final class Envelope {
         return (int) crc.getValue();
     }
 
-    /** Returns the header and then the blocks of one object, with one block in memory. */
+    /**
+     * A stream of one stored object: its header, followed by its encrypted blocks. Only one block is in memory at a
+     * time.
+     */
     private static final class EncryptingStream extends InputStream {
         private final Iterator<ByteBuffer> parts;
         private final long contentBytes;
@@ -178,7 +188,10 @@ final class Envelope {
 
     /** Encrypts and decrypts the blocks of one object. */
     private static final class BlockCipher {
-        /** The hash of the header and the object's key. */
+        /**
+         * The hash of the object's header and of its name in the store. Each block's integrity tag covers this hash,
+         * which ties the block to this object.
+         */
         private final byte[] identity;
 
         private final SecretKeySpec objectKey;

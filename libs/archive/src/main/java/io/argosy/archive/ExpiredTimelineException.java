@@ -2,7 +2,10 @@ package io.argosy.archive;
 
 import java.util.UUID;
 
-/** Reports a timeline that was sealed and later deleted. Another broker group has replaced its owner. */
+/**
+ * Thrown for a backup timeline (log history) that was closed to writes and later deleted. The broker group that wrote
+ * the timeline has been replaced by another broker group.
+ */
 public final class ExpiredTimelineException extends ArchiveException {
     private static final long serialVersionUID = 1L;
 

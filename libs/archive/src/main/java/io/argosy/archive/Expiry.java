@@ -8,11 +8,12 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Decides which objects a backup timeline still needs, and deletes the others.
+ * Decides which objects a backup timeline (log history) still needs, and deletes the others.
  *
- * <p>An object that the journal does not list may be an upload that is about to be committed. No clock is needed to
- * tell such uploads from garbage. Each object's key contains a log index or a record number, and the journal accepts
- * these only in increasing order. Once the journal has passed that number, the object can never be committed.
+ * <p>An uploaded object becomes part of the backup when the journal lists it. An unlisted object is therefore either
+ * garbage or about to be listed. The two cases are told apart without a clock. Each object's key contains a log index
+ * or a record number, and the journal accepts these only in increasing order. Once the journal has passed an unlisted
+ * object's number, that object is garbage.
  */
 final class Expiry {
 
@@ -72,7 +73,10 @@ final class Expiry {
         return sweep.deleted;
     }
 
-    /** Deletes every object of a timeline except its expiry marker, and returns their number. */
+    /**
+     * Deletes every object of a backup timeline, except the marker that records that the timeline has expired. Returns
+     * the number of deleted objects.
+     */
     static int deleteTimeline(Journal journal) throws IOException {
         Sweep sweep = new Sweep(journal, Integer.MAX_VALUE);
         for (String kind : journal.store().directories(journal.layout().root())) {
@@ -81,7 +85,10 @@ final class Expiry {
         return sweep.deleted;
     }
 
-    /** Deletes a limited number of objects. Leaves alone any file whose name is not one of the archive's. */
+    /**
+     * One deletion pass over a backup, which deletes at most a given number of objects. It skips files whose names do
+     * not follow the backup's naming scheme.
+     */
     private static final class Sweep {
         private final Journal journal;
         private final int objectsMax;

@@ -72,7 +72,10 @@ final class Journal {
         }
     }
 
-    /** Returns the numbers of the head markers in ascending order. */
+    /**
+     * Returns, in ascending order, the record numbers of the head markers. A head marker is an empty object that points
+     * readers to the newest journal record.
+     */
     List<Long> markers() throws IOException {
         List<Long> numbers = new ArrayList<>();
         forEachNumber(TimelineLayout.HEAD, numbers::add);
@@ -115,7 +118,8 @@ final class Journal {
                 checkNotExpired();
                 return readHeadFrom(hint, known);
             } catch (DamagedObjectException e) {
-                // A missing record may just have expired while the journal grew. If it has grown, try again.
+                // The record that could not be read may have just been deleted by a concurrent writer, because it
+                // expired. So if the journal has newer records by now, try again from there.
                 long newHint = newestNumberHint();
                 if (newHint <= hint) {
                     checkNotExpired();
@@ -202,8 +206,9 @@ final class Journal {
     }
 
     /**
-     * Returns the record number from which to look for the end of the journal. This is the number of the newest head
-     * marker or, if the markers were deleted, of the newest listed record. Returns 0 if there is neither.
+     * Returns the record number at which to start looking for the end of the journal. It is normally read from the
+     * newest head marker, an empty object that names a recent record. If the markers were deleted, it is the highest
+     * record number in a directory listing. Returns 0 if there are no records either.
      */
     private long newestNumberHint() throws IOException {
         List<Long> markers = markers();

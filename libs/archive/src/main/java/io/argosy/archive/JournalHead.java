@@ -7,7 +7,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/** The state of a timeline as of one journal record. Immutable. */
+/**
+ * The state of a backup timeline (log history) as of its newest known journal record: which log entries and checkpoints
+ * it contains. Immutable.
+ */
 public final class JournalHead {
 
     private final UUID timeline;
@@ -60,7 +63,7 @@ public final class JournalHead {
         return catalog.seal();
     }
 
-    /** Returns the gaps after {@link #start()}, oldest first. */
+    /** Returns the ranges of log entries after {@link #start()} that are missing from the backup, oldest first. */
     public List<Gap> gaps() {
         return catalog.gaps();
     }
@@ -87,7 +90,10 @@ public final class JournalHead {
                         period.from().index() <= index && index <= period.to().index());
     }
 
-    /** Returns the approximate size of the retained chunks and checkpoints, including inherited ones. */
+    /**
+     * Returns the approximate size of the unexpired log entries and checkpoints in the backup, including those shared
+     * with earlier timelines (log histories).
+     */
     public long sizeBytes() {
         long bytes = record.chunkBytes() - catalog.retained().chunkBytesBefore();
         List<Checkpoint> checkpoints = checkpoints();

@@ -41,7 +41,10 @@ record JournalRecord(
         return next(newLast, List.of(), Optional.of(newCatalog), nowMillis);
     }
 
-    /** Returns the position from which this record's chunks continue, or {@code last} if it has none. */
+    /**
+     * Returns the position just before the first log entry that this record adds to the backup, or {@code last} if it
+     * adds none.
+     */
     LogPosition start() {
         return chunks.isEmpty() ? last : chunks.get(0).previous();
     }

@@ -8,8 +8,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Appends to the journal of one timeline. Several writers may exist at once, for example on a deposed and on a new
- * leader. They compete for the next record number, and the loser gets {@link CommitResult#CONFLICT}.
+ * Appends records to the journal of one backup timeline. The journal lists the objects that belong to the backup.
+ * Several writers may exist at once, for example on a deposed and on a new leader. They compete for the next record
+ * number, and the loser gets {@link CommitResult#CONFLICT}.
  *
  * <p>Thread-safe. Uploads run in parallel, whereas commits hold this object's lock, because each record depends on the
  * preceding one. {@link #head()} never waits.
@@ -17,9 +18,9 @@ import java.util.OptionalLong;
 public final class JournalWriter {
 
     /**
-     * If this writer has been idle for longer than this, it reads the journal again before it appends. Meanwhile
-     * another writer may have used the next record number, and that record may have expired. Creating the record again
-     * would then succeed instead of revealing the conflict.
+     * The idle time after which this writer rereads the journal before it appends. A writer normally detects a
+     * competitor because the next record number is already taken. After a long pause, the competitor's record may have
+     * expired and been deleted, so the conflict would go unnoticed.
      */
     private static final long HEAD_TRUSTED_MILLIS = 60_000;
 
@@ -71,7 +72,10 @@ public final class JournalWriter {
         return new ChunkRef(store.put(prefix, chunk.encode()), builder.previous(), builder.last());
     }
 
-    /** Commits consecutive chunks. The result is a conflict unless the first chunk follows {@code head().last()}. */
+    /**
+     * Adds uploaded chunks of consecutive log entries to the backup. Returns a conflict unless the first chunk starts
+     * right after the last backed-up entry, {@code head().last()}.
+     */
     public synchronized CommitResult commitChunks(List<ChunkRef> chunks, long nowMillis) throws IOException {
         for (int i = 1; i < chunks.size(); i++) {
             if (!chunks.get(i).previous().equals(chunks.get(i - 1).last())) {
@@ -123,7 +127,8 @@ public final class JournalWriter {
             throw new IllegalArgumentException(
                     "checkpoint at " + index + " that needs entries from " + neededFromIndex);
         }
-        // Do not reuse the pieces of a checkpoint from a parent timeline, because they are deleted with that timeline.
+        // Do not reuse stored file pieces from a checkpoint of the timeline (log history) that this one branched off.
+        // Those pieces are deleted when that timeline expires.
         Optional<Checkpoint> base = newestCheckpoint(head())
                 .filter(newest -> reusePieces && newest.manifest().key().startsWith(layout.root()));
         long neededFrom = Math.min(neededFromIndex, index + 1);
@@ -159,7 +164,8 @@ public final class JournalWriter {
         Sha256 hash = Sha256.of(content);
         return commit(nowMillis, head -> {
             Optional<Catalog.UserTable> current = head.catalog().users();
-            // The fingerprint also depends on the encryption key, so the table is stored again after a key rotation.
+            // Skip the upload if the same user accounts are already stored. The compared fingerprint also depends on
+            // the encryption key, so the accounts are stored again after a key rotation.
             if (current.isPresent() && current.get().object().key().endsWith(store.fingerprint(hash))) {
                 return CommitResult.COMMITTED;
             }

@@ -5,8 +5,8 @@ import java.io.InputStream;
 import java.util.function.Supplier;
 
 /**
- * The bytes of an object that is being created. They are a stream, because an array per chunk would fill the broker's
- * old generation, and cause full garbage collections that delay sends.
+ * The bytes of an object that is about to be uploaded. They are supplied as a stream. A large array for each upload
+ * would fill the old generation of the broker's heap, and the resulting full garbage collections would delay sends.
  *
  * @param streams returns a new stream of the same bytes on each call; the streams need no closing
  */

@@ -11,7 +11,7 @@ import java.util.UUID;
  */
 public record Seal(Reason reason, UUID successorGroupUuid, long timeMillis) {
 
-    /** Why a timeline was sealed. The codes are stored. */
+    /** The reason why a backup timeline was closed to writes. The numeric codes are stored in the backup. */
     public enum Reason {
         /** A restored or standby broker group has replaced the broker group that wrote the timeline. */
         TAKE_OVER(1),

@@ -80,7 +80,10 @@ public final class Timeline {
         return plan(now, end.index(), end).orElseThrow();
     }
 
-    /** Plans the same restore from the preceding checkpoint, or returns empty if none can reach the plan's end. */
+    /**
+     * Returns a plan that restores to the same log entry as the given plan, but starts from the preceding checkpoint.
+     * Returns empty if no earlier checkpoint can be replayed up to that entry.
+     */
     public Optional<RestorePlan> planFromEarlierCheckpoint(RestorePlan plan) throws IOException {
         return plan(head(), plan.checkpoint().index() - 1, plan.end());
     }

@@ -6,7 +6,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The object keys of one timeline. Numbers have 19 digits, so that keys sort in numerical order.
+ * Builds the object store keys for one backup timeline (log history). Numbers in keys are padded to 19 digits, so that
+ * keys sort in numerical order.
  *
  * @param groupDirectory the directory of the broker group, with a slash at its end
  */

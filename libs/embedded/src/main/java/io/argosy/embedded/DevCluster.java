@@ -84,8 +84,8 @@ public final class DevCluster implements AutoCloseable {
             RaftConfig.ReplicationLimits.DEFAULT.catchupBytesPerSecond());
 
     /**
-     * The TLS settings, which require TLS between servers. No server can be too old for that, because all of them run
-     * in this process.
+     * The TLS settings, which require TLS between servers. Compatibility with older server versions is not needed,
+     * because all servers run in this process.
      */
     private static final ServerTlsConfig ENCRYPTION = new ServerTlsConfig(Optional.empty(), TlsUse.REQUIRED);
 
@@ -282,10 +282,11 @@ public final class DevCluster implements AutoCloseable {
     }
 
     /**
-     * Restores a stopped cluster to an earlier time from its backup. The next {@link #start} continues from there.
+     * Restores a stopped cluster to an earlier time from its backup. The next {@link #start} runs the cluster with the
+     * restored data.
      *
      * @param progress receives a line for the user when the restore has advanced
-     * @return the directory into which that start moves the replaced replicas
+     * @return the directory into which the next start moves the replicas' old data
      * @throws ServerStartException if the cluster is running, or the time cannot be restored
      */
     public static Path restore(Path folder, DevPorts ports, Instant time, Consumer<String> progress) {

@@ -47,8 +47,8 @@ final class DevRestore {
     }
 
     /**
-     * Restores all broker groups to the given time. They then continue the same backup, in which the history after that
-     * time stays restorable.
+     * Restores all broker groups to the given time. Afterward, they keep writing to the same backup. The data from
+     * after that time stays in the backup and can still be restored.
      *
      * @param progress receives a line for the user when the replay has advanced
      * @throws ServerStartException if the time cannot be restored, or the cluster is running

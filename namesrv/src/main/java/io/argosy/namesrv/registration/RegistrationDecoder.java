@@ -22,8 +22,8 @@ final class RegistrationDecoder {
     private static final int GROUP_CHARS_MAX = 127;
 
     /**
-     * The cap on how long a registering replica can claim that its broker group has owned its group name. The cap is
-     * one century, which still fits into a long when converted to nanoseconds.
+     * The cap on a duration that replicas report when they register: how long their broker group has owned its name.
+     * The cap is one century, which still fits into a long when converted to nanoseconds.
      */
     private static final long HELD_SECONDS_MAX = TimeUnit.DAYS.toSeconds(36_500);
 
@@ -65,7 +65,10 @@ final class RegistrationDecoder {
                 fence.getGroupName(), uuid(fence.getGroupUuid()), fence.getRecoveryEpoch(), fence.getTerm(), leaderId);
     }
 
-    /** Returns the UUID of the broker group whose backup the sender's group has taken over, if any. */
+    /**
+     * Returns the UUID of the broker group that the sender's broker group has replaced, or empty if there is none. A
+     * restored or standby broker group replaces another by taking over its backup.
+     */
     static Optional<UUID> replacedGroup(FullState state) {
         return state.getReplacedGroupUuid().isEmpty()
                 ? Optional.empty()

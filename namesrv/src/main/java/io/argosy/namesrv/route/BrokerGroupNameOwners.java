@@ -31,8 +31,8 @@ final class BrokerGroupNameOwners {
     static final Duration GRACE = Duration.ofSeconds(3);
 
     /**
-     * How long after the name server's start a late broker group can still take its name back. It takes the name from a
-     * connected broker group only if that one has owned it for less time.
+     * How long after the name server's start a broker group that reconnects late can reclaim its name from another
+     * broker group. This succeeds only if the late group has owned the name for longer than the other group.
      */
     static final Duration RECLAIM_WINDOW = Duration.ofMinutes(10);
 

@@ -50,7 +50,10 @@ public final class RouteTable {
      */
     private final Deque<RegistrationFencingToken> gone = new ArrayDeque<>();
 
-    /** The broker groups that were replaced by a take-over of their backup, each with its successor, oldest first. */
+    /**
+     * Maps the UUID of each replaced broker group to the UUID of its replacement, oldest first. A restored or standby
+     * broker group replaces another by taking over its backup.
+     */
     private final Map<UUID, UUID> successors = new LinkedHashMap<>();
 
     private long sessions;
@@ -156,8 +159,9 @@ public final class RouteTable {
         }
 
         /**
-         * Handles a replica's report that its broker group has taken over the backup of another one. Frees the name if
-         * that group holds it, and rejects that group's later registrations.
+         * Handles a replica's report that its broker group has replaced another one, for example after a restore from
+         * that group's backup. Frees the group name if the replaced group owns it, and rejects the replaced group's
+         * later registrations.
          */
         public void replaces(RegistrationFencingToken successor, UUID replaced) {
             synchronized (RouteTable.this) {
@@ -322,9 +326,10 @@ public final class RouteTable {
                 .toList();
         Optional<SeparateNamespaces> newest = told.stream().max(NEWER);
         namespaces = newest.map(known -> Namespaces.of(known.getNamesList())).orElse(Namespaces.NONE);
-        // Replicas report whether access control is on together with their list of namespaces. It counts as on only if
-        // all replicas with the newest list say so. Replicas of older versions omit the flag, and could not authorize
-        // the route queries that the name server would forward to them.
+        // Each replica reports a versioned list of namespaces, and with it whether access control is on. Treat access
+        // control as on only if all replicas with the newest list say so. Replicas of older Argosy versions do not
+        // report it. They also could not authorize the route queries that the name server forwards while access control
+        // is on.
         accessOn = newest.isPresent()
                 && told.stream()
                         .filter(each -> NEWER.compare(each, newest.get()) == 0)

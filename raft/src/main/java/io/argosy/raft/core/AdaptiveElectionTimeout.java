@@ -41,7 +41,7 @@ final class AdaptiveElectionTimeout {
         this.spanEndNanos = nowNanos + SPAN_NANOS;
     }
 
-    /** Records the gap between two messages from a replica that normally sends one per heartbeat interval. */
+    /** Records the time between two consecutive messages from a peer that normally sends one per heartbeat interval. */
     void recordGap(long silenceNanos, long nowNanos) {
         // Ignore gaps of up to two heartbeat intervals, which are normal. Also ignore gaps longer than the longest
         // possible election timeout, which packet loss cannot explain.

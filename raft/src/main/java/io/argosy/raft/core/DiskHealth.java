@@ -4,9 +4,9 @@ package io.argosy.raft.core;
 final class DiskHealth {
 
     /**
-     * The waiting period for reacting to a full disk, in maximum election timeouts (12 s in total by default). A leader
-     * with a full disk waits this long for log trimming to free space. A disk that was full must then have space for
-     * this long before it counts as healthy.
+     * How long to wait before reacting to a full disk, as a multiple of the maximum election timeout (12 s by default).
+     * A leader with a full disk waits this long for log trimming to free space. Likewise, a disk that was full counts
+     * as healthy only after it has had free space for this long.
      */
     private static final int SETTLED_TIMEOUTS = 20;
 

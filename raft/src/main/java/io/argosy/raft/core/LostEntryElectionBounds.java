@@ -26,14 +26,14 @@ final class LostEntryElectionBounds {
     private LogEnd reached;
 
     /**
-     * The start of a waiting period for corrupt local entries whose terms are unknown. The leader may overwrite them
-     * only after that period, which gives a repair time to succeed. The period starts with the leader's first append.
+     * When this replica began to wait before letting the leader overwrite corrupt local entries whose terms are
+     * unknown. The wait starts with the leader's first append, and gives a repair from a peer time to succeed.
      */
     private OptionalLong unknownMetNanos = OptionalLong.empty();
 
     /**
-     * Identifies the last append that this replica rejected because it did not match the log. This field is the ID of
-     * the leader's stream that carried it, and {@code rejectedIndex} is its {@code prevIndex}.
+     * The ID of the replication stream that carried the last append that this replica rejected for not matching its
+     * log. The field {@code rejectedIndex} holds that append's {@code prevIndex}.
      */
     private long rejectedSession;
 
@@ -85,14 +85,15 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Returns whether this replica's log is longer than a candidate's only because of a possibly torn write. That is
-     * the case if the first entry that the candidate lacks is corrupt here, and may never have been fsynced. The
-     * candidate's log ends at {@code end}.
+     * Returns whether this replica's log is longer than a candidate's log, which ends at {@code end}, only because of a
+     * possibly torn write. That is the case if the first entry that the candidate lacks is corrupt here, and may never
+     * have been fsynced.
      *
-     * <p>If every voter reports this, the entry was almost certainly not committed and can be discarded. A committed
-     * entry is fsynced on a majority, and all those copies would have to be corrupt.
+     * <p>If every voter with a longer log reports this, the entry was almost certainly not committed and can be
+     * discarded. A committed entry is fsynced on a majority, and all those copies would have to be corrupt.
      *
-     * <p>Returns false during a snapshot installation, when this class is not told about log repairs.
+     * <p>Always returns false while a snapshot is being installed, because this class does not learn of log repairs
+     * during that time.
      */
     boolean hasDoubtfulAfter(LogEnd end, long commitIndex) {
         long index = log.lastIndexWithTermAtMost(log.lastIndex(), end.term());
@@ -207,13 +208,13 @@ final class LostEntryElectionBounds {
     }
 
     /**
-     * Learns from an append request how far the log must be refilled, after a power loss has destroyed an unknown
-     * number of acknowledged entries.
+     * Determines up to which index the leader must resend entries, after a power loss has destroyed an unknown number
+     * of entries that this replica had acknowledged.
      *
-     * <p>On a new stream, the leader's first append starts after the last entry that this replica had acknowledged. If
-     * this replica still has that entry, it has lost nothing that the leader counted. Otherwise it rejects the append,
-     * and the leader forgets its acknowledgements (R36). The leader retries from an earlier index, and the log must be
-     * refilled up to the commit index of that retry.
+     * <p>On a new stream, the leader's first append starts right after the last entry that this replica had
+     * acknowledged. If the append matches, no entry that the leader counted toward a commit was lost. Otherwise this
+     * replica rejects the append. The leader then discards this replica's earlier acknowledgements (R36), and retries
+     * from a lower index. The log must be refilled up to the commit index in that retried append.
      */
     void noteResendTarget(AppendRequest m, long term) {
         if (reached.isUnknown() && reached.term() == term && resendTarget.isEmpty()) {

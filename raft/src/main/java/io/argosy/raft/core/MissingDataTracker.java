@@ -12,7 +12,7 @@ final class MissingDataTracker {
 
     /** The ranges of log entries that are corrupt or missing on the local disk, in ascending order. */
     private List<LostEntryRange> corrupt = List.of();
-    /** The index from which the log has no trimmed or corrupt entries. */
+    /** The lowest index such that the local log has all entries from there on, with none trimmed or corrupt. */
     private long completeFrom;
     /** The lowest log index whose entry the state machine still needs to read. */
     private long neededFrom = Long.MAX_VALUE;

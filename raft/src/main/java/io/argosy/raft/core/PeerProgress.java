@@ -48,8 +48,9 @@ final class PeerProgress {
 
     long nextIndex = 1;
     /**
-     * Whether the peer has accepted an append on the current stream. If it rejects an already acknowledged index before
-     * that, it has lost entries (R36). After that, such a rejection is merely stale.
+     * Whether the peer has accepted an append on the current stream. This decides what it means if the peer rejects an
+     * index that it acknowledged earlier. While this is false, the peer has lost entries (R36). Once it is true, the
+     * rejection is just a stale response.
      */
     boolean matchConfirmed;
     /**

@@ -39,12 +39,12 @@ import java.util.stream.Collectors;
 /**
  * The Raft algorithm as a deterministic state machine without I/O. Input methods change only memory.
  * {@link #takeEffects} then returns the resulting work: disk writes, messages and entries to apply. The event loop
- * calls it once after all pending inputs, so that their work is batched.
+ * calls that method once after all pending inputs, so that their work is batched.
  *
  * <p>The same state and inputs always produce the same work. Not thread-safe.
  *
- * <p>A replica whose data directory belongs to no Raft group ignores all inputs. So does one whose ID the membership
- * lists with another data directory. It never votes, campaigns or acknowledges (D1, R36).
+ * <p>A replica ignores all inputs in two cases: its data directory belongs to no Raft group, or the membership lists
+ * its ID with a different data directory. Such a replica never votes, campaigns or acknowledges (D1, R36).
  */
 public final class RaftCore {
 
@@ -71,8 +71,8 @@ public final class RaftCore {
     private final MembershipHistory configs;
     private VoteTally ballot = new VoteTally(Set.of());
     /**
-     * Whether this replica may take part in Raft; if not, it ignores all inputs. It may not before it has joined a Raft
-     * group. Nor may it if the membership lists its ID with another data directory, as after a disk wipe.
+     * Whether this replica may take part in Raft; if not, it ignores all inputs. False until the replica has joined a
+     * Raft group. Also false if the membership lists its ID with another data directory, as after a disk wipe.
      */
     private boolean participates;
 
@@ -214,8 +214,8 @@ public final class RaftCore {
     }
 
     /**
-     * Returns how long after the last input no timer can expire, so that the event loop need not call {@link #tick}.
-     * Returns 0 if every tick is needed.
+     * Returns the time from the last input until the next timer is due. The event loop need not call {@link #tick}
+     * before then. Returns 0 if every tick is needed.
      */
     public long idleNanos() {
         if (!participates) {
@@ -516,10 +516,10 @@ public final class RaftCore {
             return SnapshotAction.NO;
         }
         if (!termIsDurable()) {
-            return SnapshotAction.NO; // The current term must be durable before the snapshot is (R5).
+            return SnapshotAction.NO; // Never persist a snapshot before the current term is durable (R5).
         }
         if (hasEntry && index > durability.durableIndex()) {
-            return SnapshotAction.NO; // The state must not be ahead of the durable log (R41).
+            return SnapshotAction.NO; // The state machine must not get ahead of the durable log (R41).
         }
         if (!hasEntry && held.mayHaveAckedAfter(index, snapshotTerm)) {
             held.rememberEnd();
@@ -1045,8 +1045,9 @@ public final class RaftCore {
     }
 
     /**
-     * Starts counting votes for a new campaign. A winner discards its log from the first corrupt uncommitted entry on.
-     * So the voters are taken from the last membership before that entry.
+     * Starts counting votes for a new campaign. If this replica wins, it will truncate its log at its first corrupt
+     * uncommitted entry, which also removes any later membership change. So the votes are counted against the last
+     * membership before that entry.
      */
     private void openBallot() {
         Optional<IndexedMembership> inForce =
@@ -1059,8 +1060,8 @@ public final class RaftCore {
     }
 
     /**
-     * Casts this replica's vote for itself, unless it has lost entries that it may have acknowledged. It would refuse
-     * any other candidate that lacks those entries, and makes no exception for itself.
+     * Casts this replica's vote for itself, unless it has lost entries that it may have acknowledged. A replica must
+     * not vote for any candidate that lacks such entries, and that includes itself.
      */
     private void vote() {
         if (held.hasLostNothing(commitIndex)) {
@@ -1297,9 +1298,9 @@ public final class RaftCore {
     // ------------------------------------------------------------------- fast election after a known leader failure
 
     /**
-     * Starts an election without waiting for the timeout, because the leader is known to have died or resigned. The
-     * remaining voters campaign one after another, ordered by priority and ID, to avoid split votes. Skipping the wait
-     * is safe, because the wait only prevents needless leader changes.
+     * Starts an election without waiting for the election timeout, because the leader is known to have died or
+     * resigned. The remaining voters campaign one after another, ordered by priority and ID, to avoid split votes.
+     * Skipping the timeout is safe, because its only purpose is to prevent needless leader changes.
      */
     private void forgetLeader(ReplicaId lost) {
         leader = Optional.empty();
@@ -1332,8 +1333,8 @@ public final class RaftCore {
     }
 
     /**
-     * Campaigns immediately instead of a candidate whose log is less up to date than this replica's. This applies only
-     * just after the leader is known to have died or resigned.
+     * Starts this replica's own campaign immediately if the candidate that requests its vote has a less up-to-date log.
+     * This applies only just after the leader is known to have died or resigned.
      */
     private void campaignInsteadOf(VoteRequest m) {
         if (m.leaderLost() && retriesFast() && role == RaftRole.FOLLOWER) {
@@ -1422,7 +1423,8 @@ public final class RaftCore {
     /** Rejects an append that does not match this log, with a hint of the index at which the leader should retry. */
     private void reject(ReplicaId from, AppendRequest m, LostTermGap gap) {
         long prev = m.prevIndex();
-        // Committed entries cannot conflict, so the search for the conflict ends at the commit index.
+        // Search backward for the last index at which both logs may match. The result need not be lower than the commit
+        // index, because committed entries always match.
         long hint = log.lastIndexWithTermAtMost(Math.min(prev - 1, log.lastIndex()), m.prevTerm());
         hint = Math.max(gap.before(hint), Math.min(commitIndex, prev - 1));
         long hintTerm = log.isUnknownFront(hint) ? m.term() : log.termAt(hint);
@@ -1648,9 +1650,10 @@ public final class RaftCore {
     }
 
     /**
-     * Transfers leadership to a better replica, if there is one. That is a replica with a higher priority. Any eligible
-     * replica is better if this leader still lacks older entries, and any with a healthy disk if this leader's disk is
-     * full. The check runs periodically and backs off after an attempt.
+     * Transfers leadership if a better replica is available. Normally, that means a replica with a higher priority. If
+     * this leader is still fetching older log entries, any eligible replica is better. If this leader's disk is full,
+     * any replica with a healthy disk is better. The check runs periodically, and waits longer after it has started a
+     * transfer.
      */
     private void transferIfBetter() {
         if (nowNanos - betterLeaderDueNanos < 0 || transfer.isPresent() || configs.currentIndex() > commitIndex) {

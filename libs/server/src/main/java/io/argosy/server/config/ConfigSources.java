@@ -25,7 +25,10 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
 
     static final String DEFAULT_ORIGIN = "default";
 
-    /** A variable of the Compose file, which must not be taken for a misspelling of the broker key {@code hosts}. */
+    /**
+     * An environment variable that Argosy's Docker Compose file uses. It is not a server setting, and must not be
+     * reported as a misspelling of the broker setting {@code hosts}.
+     */
     private static final String COMPOSE_HOST = "ARGOSY_HOST";
 
     public ConfigSources {

@@ -63,7 +63,7 @@ public final class ResolvedConfig {
                 + Stream.of(keys).map(this::described).collect(Collectors.joining(", "));
     }
 
-    /** Returns the files that are named by the keys whose names match. */
+    /** Returns the file paths that are configured under the keys whose names satisfy the predicate. */
     public List<Path> paths(Predicate<String> keyName) {
         return settings.entrySet().stream()
                 .filter(entry -> keyName.test(entry.getKey().name()))

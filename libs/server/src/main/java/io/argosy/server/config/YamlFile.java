@@ -93,7 +93,7 @@ public final class YamlFile {
         try {
             return composer.get();
         } catch (StackOverflowError e) {
-            // The parser is recursive, and has no limit of its own.
+            // The YAML parser is recursive and does not limit the nesting depth, so deep nesting overflows the stack.
             throw new ConfigException(List.of(label + ": not valid YAML: lists or mappings are nested too deeply"));
         } catch (MarkedYamlEngineException e) {
             String place = location(label, e.getProblemMark().or(e::getContextMark));

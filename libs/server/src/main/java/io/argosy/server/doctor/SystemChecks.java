@@ -104,8 +104,8 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
     }
 
     /**
-     * Checks a resource limit (ulimit). For open files, the checking process sees the same limit as a server would,
-     * because every JVM raises that limit to the hard limit.
+     * Checks a resource limit (ulimit). Every JVM raises its open-file limit to the hard limit. The open-file limit of
+     * this JVM is therefore the one that a server would get.
      */
     private SystemCheckResult limit(
             String check, String row, long least, String otherwise, String inUnit, String inLimits) {

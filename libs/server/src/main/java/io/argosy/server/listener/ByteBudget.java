@@ -177,8 +177,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Suggests how many of the {@code wanted} bytes one operation should use now, without reserving them. The result is
-     * capped at the free memory divided by {@code parts}, but the cap is never below {@link #SMALL_BYTES_MAX}.
+     * Suggests how many bytes one operation should use now, without reserving them. The result is {@code wanted},
+     * capped at the free memory divided by {@code parts}. That cap is at least {@link #SMALL_BYTES_MAX}.
      */
     public long share(long wanted, int parts) {
         return Math.max(Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.max - pool.taken.get()) / parts));

@@ -7,11 +7,11 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Adds a header with the user named in the client's TLS certificate to each gRPC call.
+ * Adds a header to each gRPC call that names the user in the client's TLS certificate.
  *
- * <p>When another server of the cluster forwards a call, that server sets the user header and marks the call as
- * forwarded. A client could forge these two headers, so they are removed from clients' calls. Anyone may send the
- * header that marks a client as remote.
+ * <p>When another server of the cluster forwards a call, that server sets the user header and a header that marks the
+ * call as forwarded. A client could forge these two headers, so they are removed from clients' calls. A third header
+ * says that the client is on another machine, and is accepted from any caller.
  */
 final class CertificateUserInterceptor implements ServerInterceptor {
 

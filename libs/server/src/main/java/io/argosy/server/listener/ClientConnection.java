@@ -62,15 +62,15 @@ public final class ClientConnection {
     }
 
     /**
-     * Returns a stand-in for the connection of a client whose stream another replica forwards. The caller must
-     * {@link #close} it when the stream ends.
+     * Returns an object that represents the connection of a client that is connected to another replica, which forwards
+     * the client's stream to this server. The caller must {@link #close} the object when the stream ends.
      *
      * @param address the client's address as {@code host:port}
      */
     public static ClientConnection forwarded(ClientLimits limits, String address) {
         ClientConnection connection = new ClientConnection(limits, null, () -> {});
         connection.address = address;
-        connection.hasLargeFrames = true; // There is no frame size to raise, so no memory must be reserved for that.
+        connection.hasLargeFrames = true; // A forwarded stream needs no memory for large HTTP/2 frames.
         return connection;
     }
 
@@ -273,8 +273,8 @@ public final class ClientConnection {
 
     /**
      * Raises the connection's maximum HTTP/2 frame size ({@link Http2FrameSizeUpgrade}) if an authenticated caller's
-     * message is larger than the initial flow-control window. Larger frames need more buffer memory, so nothing happens
-     * if the caller has used up its memory limit for that. Runs on the connection's thread.
+     * message is larger than the initial flow-control window. Larger frames need more buffer memory, which is reserved
+     * first. If that reservation fails, the frame size stays as it is. Runs on the connection's thread.
      */
     public void enableLargeFramesFor(String caller, int sizeBytes) {
         if (hasLargeFrames || sizeBytes <= RequestFlowController.WINDOW_BYTES) {

@@ -10,9 +10,9 @@ import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 public final class ClientLimits {
 
     /**
-     * Requests may use an eighth of the JVM's memory, and responses another eighth. The JVM's memory is the heap size
-     * or the direct memory limit, whichever is smaller. The fraction is small because real usage is several times
-     * higher: data is copied during processing, and other replicas forward requests too.
+     * The divisor for the request and response memory limits: each gets an eighth of the heap size or of the direct
+     * memory limit, whichever is smaller. The fraction is small because real usage is several times higher. Data is
+     * copied during processing, and other replicas forward requests too.
      */
     private static final int MEMORY_PARTS = 8;
 

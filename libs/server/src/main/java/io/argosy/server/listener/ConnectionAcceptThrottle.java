@@ -26,9 +26,9 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
     private static final Executor PAUSE = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Runnable::run);
 
     /**
-     * The maximum number of consecutive pauses, of 5 ms each, before the listener accepts connections again. The
-     * listener pauses until earlier connections have been checked against the connection limit. A connection that
-     * closes early is never checked, so the wait needs a bound.
+     * The maximum number of consecutive 5 ms pauses in accepting connections. The listener pauses while too many
+     * accepted connections have not been checked against the connection limit yet. A connection that closes early is
+     * never checked, so without this maximum the listener could pause forever.
      */
     private static final int PAUSES_MAX = 100;
 

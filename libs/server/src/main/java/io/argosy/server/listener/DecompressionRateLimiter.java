@@ -31,8 +31,8 @@ public final class DecompressionRateLimiter {
     private final LongSupplier nanoClock;
 
     /**
-     * For each user or anonymous connection, the time from which it is within the decompression rate limit again. Each
-     * counted byte moves that time forward.
+     * For each user or anonymous connection, the time at which the bytes that it has decompressed so far are paid off
+     * at the allowed rate. A caller whose time lies in the future has exceeded the rate limit.
      */
     private final Map<Object, Long> paidNanos = new ConcurrentHashMap<>();
 

@@ -336,7 +336,7 @@ final class RequestFlowController implements Http2LocalFlowController {
             return;
         }
         arriving.admitted = true;
-        // Also check the stream's state, because a closing connection still lists its closed streams.
+        // Finding the stream in the connection is not enough: a closing connection still lists its closed streams.
         if (connection.stream(stream.id()) != stream || stream.state() == Http2Stream.State.CLOSED) {
             return; // The client has disconnected.
         }

@@ -47,11 +47,11 @@ public final class JavaLoggingBridge extends Handler {
 
     @Override
     public void flush() {
-        // Nothing is buffered.
+        // This handler buffers no log records, so there is nothing to flush.
     }
 
     @Override
     public void close() {
-        // Nothing is open.
+        // This handler holds no resources, so there is nothing to close.
     }
 }

@@ -28,7 +28,10 @@ public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
     private final Deque<String> events = new ArrayDeque<>();
     private int chars;
 
-    /** Returns the kept events of this process, oldest first; empty if its Logback configuration keeps none. */
+    /**
+     * Returns the recent log events that this process keeps in memory, oldest first. Returns empty if this appender is
+     * not in the Logback configuration.
+     */
     public static Optional<String> ofProcess() {
         return LoggerFactory.getILoggerFactory() instanceof LoggerContext loggers
                         && loggers.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(NAME)

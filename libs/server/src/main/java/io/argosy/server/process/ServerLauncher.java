@@ -54,9 +54,9 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
         }
 
         /**
-         * Returns the configuration errors that prevent a new server from starting, and fail {@code --check} for it. If
-         * the server has run on this machine before, they are only warnings, because an upgrade must not break a
-         * working installation.
+         * Returns the configuration errors that are fatal only for a new installation, where they fail both startup and
+         * {@code --check}. If the server has run on this machine before, they are only warnings, because an upgrade
+         * must not break a working installation.
          */
         default List<String> mistakes() {
             return List.of();

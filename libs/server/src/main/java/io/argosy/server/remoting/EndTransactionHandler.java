@@ -48,8 +48,8 @@ public final class EndTransactionHandler {
     }
 
     /**
-     * Encodes the ID ("ticket") of a delayed or uncommitted transactional message as a fake log position. RocketMQ
-     * clients expect a log position inside the message ID that a send returns (ADR 29).
+     * Encodes the broker's ID ("ticket") of a delayed or uncommitted transactional message so that it looks like a log
+     * offset. RocketMQ clients expect such an offset inside the message ID that a send returns (ADR 29).
      */
     public static long pendingPosition(long ticket) {
         return PENDING | ticket;

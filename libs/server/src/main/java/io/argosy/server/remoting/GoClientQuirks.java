@@ -6,8 +6,8 @@ import java.util.Set;
 public final class GoClientQuirks {
 
     /**
-     * The requests for which RocketMQ's Go client mistakes an error response for success. Depending on the request, it
-     * would then skip a failed message, stop reading all its queues, or report a topic as created or deleted.
+     * The requests for which RocketMQ's Go client mistakes an error response for success. Depending on the request, the
+     * client would then skip a failed message, stop reading all its queues, or report a topic as created or deleted.
      */
     private static final Set<RequestCode> UNCHECKED_REQUESTS = Set.of(
             RequestCode.SEND_BACK, RequestCode.LIST_CONSUMER_IDS, RequestCode.CREATE_TOPIC, RequestCode.DELETE_TOPIC);

@@ -106,7 +106,10 @@ public final class RemotingConnection extends ByteToMessageDecoder
     // These fields are used on the connection's thread.
     private long lastFrameNanos;
     private long grantedBytes;
-    /** The memory budget that pays for the large frame that is currently arriving. */
+    /**
+     * The memory limit within which space is reserved for the large frame that is currently arriving, or empty if no
+     * space is reserved.
+     */
     private Optional<ByteBudget> frameMemory = Optional.empty();
     /**
      * The user who signed the connection's most recent request with a valid access key, or empty if there has been no
@@ -622,7 +625,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         flushPending();
         if (!promise.isDone()) {
             if (unanswered.get() == 0) {
-                setLinger(-1); // The last responses may still be in the socket's buffer.
+                setLinger(-1); // Close without a TCP reset, which could discard the last responses.
             }
             var unused = context().close(promise);
         }

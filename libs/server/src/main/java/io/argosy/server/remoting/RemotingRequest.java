@@ -209,8 +209,8 @@ public final class RemotingRequest {
             return;
         }
         if (RequestCode.GET_COMMITTED_OFFSET.matches(frame) && code != SUCCESS && code != NOT_FOUND) {
-            // Do not send an error code. RocketMQ clients up to 4.9.8 take any error to mean that no offset is
-            // committed, and would skip unread messages.
+            // The lookup of a committed offset has failed, but do not send an error code. RocketMQ clients up to 4.9.8
+            // take any error to mean that no offset is committed, and would skip unread messages.
             log.debug(
                     "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
                     textOr("consumerGroup", ""),
@@ -381,8 +381,8 @@ public final class RemotingRequest {
     }
 
     /**
-     * Schedules the action on the connection's thread, so that it runs after the current callback has returned. Unlike
-     * that callback, the action may safely propose a Raft log entry.
+     * Schedules the action on the connection's thread, so that it runs after the calling code has returned. Use this
+     * from a callback that must not propose a Raft log entry itself; the scheduled action may do so.
      */
     public void next(Runnable action) {
         connection.later(0, () -> run(action));

@@ -45,8 +45,8 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
     }
 
     /**
-     * Writes an audit event, but only if the request has a user. In the audit log, an empty user stands for a holder of
-     * the cluster secret, which would be wrong here.
+     * Writes an audit event, but only if the request has a user. An event without a user would be misleading, because
+     * the audit log uses an empty user name for callers that authenticated with the cluster secret.
      */
     private void record(
             Kind kind, String user, RemotingRequest request, String action, String resource, String details) {

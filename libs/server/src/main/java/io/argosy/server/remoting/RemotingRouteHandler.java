@@ -75,7 +75,7 @@ public final class RemotingRouteHandler {
 
     void route(RemotingRequest request) {
         if (request.text("topic").equals(CREATE_TOPIC_KEY)) {
-            sendRoute(request, CREATE_TOPIC_KEY); // This placeholder topic's route reveals only broker addresses.
+            sendRoute(request, CREATE_TOPIC_KEY); // No permission check: this route shows only broker addresses.
             return;
         }
         String topic = request.full(request.text("topic"));
@@ -115,9 +115,9 @@ public final class RemotingRouteHandler {
     }
 
     /**
-     * Handles a request to change the key-value configuration of a RocketMQ name server. Argosy has no such
-     * configuration, and rejects all entries except the queue counts of an ordered topic. That entry is accepted and
-     * ignored: Argosy's routes always list all queues, so clients do not need it.
+     * Handles a request to set an entry in the key-value store of a RocketMQ name server. Argosy has no such store, and
+     * rejects the request with one exception. An entry that lists the queue counts of an ordered topic is accepted and
+     * ignored. Clients do not need that entry, because Argosy's routes always list all queues.
      */
     static void changeKeyValueConfig(RemotingRequest request) {
         if (request.text("namespace").equals("ORDER_TOPIC_CONFIG")) {

@@ -190,9 +190,9 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /**
-     * Reserves memory for a partly received request. If the caller is unauthenticated or no memory is free, the request
-     * must instead arrive within a time limit. The call cannot be rejected yet, because some error responses must quote
-     * parts of the request.
+     * Reserves memory for a partly received request. If the caller is unauthenticated or no memory is free, nothing is
+     * reserved, and the rest of the request must arrive within a time limit. Rejecting the call right away is not
+     * possible, because some error responses must quote parts of the request.
      */
     private void chargeIncomplete(long bytes) {
         if (endProbation.isEmpty() && (admission.unauthenticated() || !count(bytes))) {
@@ -214,8 +214,8 @@ public final class IncomingCall implements RequestSizeListener {
         } else if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
         } else if (count(0)) {
-            // Cancel the timeout for receiving the request. That timeout keeps incomplete calls from piling up. This
-            // call now waits for memory in a bounded queue, which does the same.
+            // Cancel the timeout for receiving the request, whose purpose is to keep incomplete calls from piling up.
+            // It is no longer needed, because this call now waits for memory in a queue of limited length.
             endProbation.ifPresent(Runnable::run);
             if (admission.unauthenticated()) {
                 requests = connection.limits().unauthenticatedRequests();
@@ -333,7 +333,7 @@ public final class IncomingCall implements RequestSizeListener {
             requestBytes = bytes;
         }
         if (more < 0) {
-            requests.release(-more); // Outside the lock, because this can resume other calls.
+            requests.release(-more); // Not under the lock: releasing memory can resume other calls.
         }
         return true;
     }

@@ -368,8 +368,8 @@ public final class TelemetryStreamHandler
          */
         private volatile Optional<AccessClaim> claim = Optional.empty();
         /**
-         * The namespace that the client declared in its settings. If that namespace had its own topics and consumer
-         * groups at the time, it is also stored in {@code apart} below.
+         * The namespace that the client declared in its settings. The next field, {@code apart}, has the same value if
+         * the namespace was then isolated (had its own topics and consumer groups), and is empty otherwise.
          */
         private volatile String namespace = "";
 
@@ -380,8 +380,8 @@ public final class TelemetryStreamHandler
          */
         private boolean resent;
         /**
-         * The memory reserved for this stream. It is empty in two cases. An unauthenticated stream has a time limit
-         * instead. A remoting client's memory is reserved by the heartbeat handler.
+         * The memory reserved for this stream. Empty for an unauthenticated stream, which has a time limit instead.
+         * Also empty for a client of RocketMQ's remoting protocol, whose memory the heartbeat handler reserves.
          */
         private volatile Optional<TelemetryMemoryReservation> memory = Optional.empty();
 
@@ -557,8 +557,9 @@ public final class TelemetryStreamHandler
             String client = key(headers);
             rejected.forget(client);
             boolean late = departed.remove(client);
-            // The cluster's namespaces may have changed while these settings were being processed. endRenamed(), which
-            // closes the affected streams, could not see this stream's topics yet. So check here.
+            // Check whether the client's namespace was added to or removed from the cluster while its settings were
+            // being processed. endRenamed() normally closes the streams that such a change affects, but it would have
+            // missed this stream, whose topics were not recorded yet.
             boolean renamed = isRenamed();
             if (!late && !renamed) {
                 sightings.seen(

@@ -20,8 +20,8 @@ public interface TransactionCheckStreams {
     List<String> producersOf(String topic);
 
     /**
-     * Returns, for each topic, the users whose producers are connected. A producer is normally asked only about the
-     * transactions of its own user. Topics without that restriction are left out of the map.
+     * Returns, for each topic, the users who have a producer connected. A producer is normally asked only for the
+     * outcome of its own user's transactions. Topics in which any producer may be asked are left out of the map.
      */
     default Map<String, Set<String>> usersByTopic() {
         return Map.of();

@@ -137,8 +137,8 @@ public final class AccessTable {
                 accounts,
                 everyone,
                 keeper.isPresent() || settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0),
-                // Signature expiry is always checked while access control only logs violations. Nothing is rejected in
-                // that mode, and the check shows operators which clients have a wrong clock.
+                // Always check for expired signatures in the mode that only logs access violations. Nothing is rejected
+                // in that mode, and the check shows operators which clients have a wrong clock.
                 settings.getSignaturesEnd() || settings.getAccess() == AccessMode.ACCESS_MODE_LOG,
                 olderSecrets);
     }

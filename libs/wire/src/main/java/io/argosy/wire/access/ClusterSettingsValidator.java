@@ -79,8 +79,8 @@ public final class ClusterSettingsValidator {
     }
 
     /**
-     * Lists each user's topic quota, consumer group quota and ban on remoting admin requests as strings. The result is
-     * used to compare two versions of the settings.
+     * Returns one string for each per-user limit: the topic quota, the consumer group quota, and the ban on admin
+     * requests over the remoting protocol. The strings serve to compare two versions of the settings.
      */
     private static Set<String> tenantLimits(ClusterSettings settings) {
         Set<String> limits = new HashSet<>();

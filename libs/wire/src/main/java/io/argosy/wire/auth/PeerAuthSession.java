@@ -14,7 +14,10 @@ final class PeerAuthSession {
     /** The action that closes this session's connection. */
     private final Runnable end;
 
-    /** The action that lifts the limits for unauthenticated connections from this session's connection. */
+    /**
+     * The action to run once the caller has authenticated. It removes the limits on lifetime and received bytes that
+     * apply to unauthenticated connections.
+     */
     private final Runnable authenticated;
 
     private Optional<Challenge> challenge = Optional.empty();

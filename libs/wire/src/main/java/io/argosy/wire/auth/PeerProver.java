@@ -148,11 +148,11 @@ public final class PeerProver {
         }
         List<ByteString> proofs = new ArrayList<>(now.proofs(ProofRole.CLIENT, clientNonce, serverNonce, principal));
         AuthFinishRequest finish = AuthFinishRequest.newBuilder()
-                // Older servers read only this field. So it gets the proof (HMAC) of the cluster secret that both sides
-                // have in common.
+                // Older servers check only this one proof (HMAC). So use the proof for the cluster secret that both
+                // sides are known to have.
                 .setClientProof(proofs.remove(common))
-                // A server accepts at most two proofs, and one is already set. Use the second for our newest remaining
-                // secret, which will still be valid after a rotation.
+                // A server accepts at most two proofs (HMACs) of a cluster secret, and the first is set above. Make the
+                // second a proof of this process's newest other secret, which will still be valid after a rotation.
                 .addAllMoreClientProofs(proofs.subList(Math.max(0, proofs.size() - 1), proofs.size()))
                 .build();
         UnaryResponseFuture<AuthFinishResponse> finished = new UnaryResponseFuture<>();

@@ -35,8 +35,8 @@ public final class ByteStringArrayView extends ByteOutput {
         lastPart = ByteBuffer.wrap(array, offset, length).slice();
     }
 
-    // This method and the three below ignore their argument, because they are not given an array that may be kept. If
-    // protobuf calls one of them, of() returns a read-only buffer instead of the backing array.
+    // This callback and the three below do nothing, because protobuf does not pass them an array that may be kept. In
+    // that case, of() falls back to a read-only buffer.
 
     @Override
     public void writeLazy(ByteBuffer part) {}

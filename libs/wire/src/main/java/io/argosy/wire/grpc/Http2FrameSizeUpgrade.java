@@ -18,8 +18,9 @@ public final class Http2FrameSizeUpgrade {
     public static final int FRAME_BYTES = 256 << 10;
 
     /**
-     * The most memory that one partly received HTTP/2 frame can keep allocated. The frame pins every socket read buffer
-     * that it touches. The first and the last of these can each be as large as a frame, hence the factor of three.
+     * The most memory that one partly received HTTP/2 frame can keep allocated. Every socket read buffer that holds a
+     * part of the frame stays allocated. The first and the last of those buffers can each hold almost a frame's worth
+     * of other data, hence the factor of three.
      */
     public static final int RETAINED_BYTES_MAX = 3 * FRAME_BYTES;
 

@@ -53,7 +53,7 @@ public final class ProtobufFieldLimit {
             counter.count(type, 0);
             return counter.fields > FIELDS_MAX;
         } catch (IOException malformed) {
-            return false; // The parser fails at the same byte, and the fields before it are within the limit.
+            return false; // Leave the error to the parser, which stops at the same byte, still within the limit.
         }
     }
 
@@ -138,7 +138,7 @@ public final class ProtobufFieldLimit {
                     fields += UNKNOWN_FIELD_WEIGHT;
                     count(null, depth + 1);
                 } else if (field == null || wireType != field.getLiteType().getWireType()) {
-                    fields += UNKNOWN_FIELD_WEIGHT; // Also covers a packed list, which becomes one array.
+                    fields += UNKNOWN_FIELD_WEIGHT; // A packed repeated field is counted here too.
                     in.skipField(tag);
                 } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
                     fields++;

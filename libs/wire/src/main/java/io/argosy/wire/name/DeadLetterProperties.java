@@ -29,8 +29,8 @@ public final class DeadLetterProperties {
 
     /**
      * The property that names the retry topic through which a dead-letter message came, if any. When an operator
-     * republishes such a message, it goes back to that retry topic and not to its original topic. Consumers can write
-     * to their retry topic, so the message could be forged.
+     * republishes such a message, it goes back to that retry topic. It must not go to its original topic, because
+     * consumers can write to their retry topic and could have forged the message.
      */
     public static final String RETRY_TOPIC = "DLQ_RETRY_TOPIC";
 

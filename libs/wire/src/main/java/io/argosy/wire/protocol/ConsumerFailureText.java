@@ -18,9 +18,9 @@ public final class ConsumerFailureText {
     public static final int CHARS_MAX = 300;
 
     /**
-     * The maximum length of an error text in which {@link #kind} has masked the numbers. Similar errors should end up
-     * with equal texts. But the earlier cut at {@link #CHARS_MAX} falls on different words if their numbers differ in
-     * length. This second, much shorter cut removes that difference.
+     * The maximum length of the result of {@link #kind}, which masks numbers so that similar errors get equal texts.
+     * The input was already truncated at {@link #CHARS_MAX}. Two similar errors with numbers of different lengths
+     * therefore end at different words. Truncating again at this much shorter length removes that difference.
      */
     private static final int KIND_CHARS_MAX = 200;
 

@@ -254,9 +254,8 @@ public final class RouteEncoder {
 
     /**
      * Returns the broker group in which the topic is auto-created when its first message is sent. Available groups are
-     * preferred, and among them those that are not being drained. Older versions instead choose the first group in name
-     * order, and reject the message in any other group. That rule is therefore used while any replica runs such a
-     * version.
+     * preferred, and among them those that are not being drained. While any replica runs an older Argosy version, the
+     * first group in name order is chosen instead. Older versions reject the message in any other group.
      */
     public static Optional<BrokerGroup> creator(String topic, List<BrokerGroup> groups) {
         boolean byName =
@@ -291,8 +290,8 @@ public final class RouteEncoder {
     }
 
     /**
-     * Keeps the first of the replicas that share the address of a load balancer. A route with a single host name lets
-     * clients resolve that name again whenever they reconnect.
+     * Returns only the first replica for each distinct client address. Replicas share an address when they are behind a
+     * load balancer. A route with a single host name lets clients resolve that name again whenever they reconnect.
      */
     private static List<Replica> onePerAddress(List<Replica> replicas) {
         Map<String, Replica> byAddress = new LinkedHashMap<>();

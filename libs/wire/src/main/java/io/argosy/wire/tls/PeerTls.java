@@ -293,8 +293,8 @@ public final class PeerTls {
     /**
      * Verifies the certificate on another server's client port. That certificate should prove that the server knows the
      * cluster secret. Servers of the previous release cannot present such a certificate there. So any certificate is
-     * accepted, until the server has presented a proving one for the first time. Remove this exception when support for
-     * the previous release ends.
+     * accepted from a server until it has proved the secret once; from then on, the proof is required. Remove this
+     * exception when support for the previous release ends.
      */
     private final class ClientPortTrust extends BaseTrustManager {
 
