@@ -279,9 +279,9 @@ final class RaftLogView {
             }
         }
         for (int i = 0; i < count; i++) {
-            // The fetched terms cover the indexes before the old start of the log. Copy the known terms for the rest.
-            // Skip a known term that is lower than the fetched ones, because it was only guessed after a segment file
-            // was lost.
+            // Entries older than this log's start were fetched from a peer, and their terms are already in the list.
+            // Now append the terms that this replica knew before. Skip any that is lower than a fetched term: terms
+            // never decrease, so it was a wrong guess made after a segment file was lost.
             boolean applies = i == count - 1 || starts[i + 1] > oldFirst;
             if (applies && (termCount == 0 || values[i] >= termValues[termCount - 1])) {
                 pushTerm(Math.max(starts[i], oldFirst), values[i]);
@@ -307,8 +307,8 @@ final class RaftLogView {
         termStarts = new long[count + terms.size() + 1];
         termValues = new long[count + terms.size() + 1];
         termCount = 0;
-        // The given terms come from the log on disk, which may be trimmed further than this view. Keep the older terms
-        // that the list no longer includes.
+        // The log on disk may already have been trimmed further than this in-memory view. The terms read from the disk
+        // then lack the oldest entries, so keep this view's own terms for those.
         long saidFrom = terms.isEmpty() ? Long.MAX_VALUE : terms.get(0).firstIndex();
         for (int i = 0; i < count && starts[i] <= upTo; i++) {
             if (i == 0 || starts[i] < saidFrom) {

@@ -77,8 +77,8 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
         try {
             waitNanos = turn(shared);
         } catch (RuntimeException | Error e) {
-            // Leave 'taken' set, so that no thread runs the failed worker again. The dedicated thread rethrows the
-            // failure.
+            // Do not release the right to run the worker (the 'taken' flag), so that no thread runs the failed worker
+            // again. The worker's dedicated thread rethrows the failure.
             failure = e;
             signal.raise();
             return;

@@ -57,7 +57,8 @@ final class CommittedLogReader implements LogReader {
 
     @Override
     public long termAt(long index) {
-        // Read the terms first: if the log is trimmed meanwhile, they still cover the entry before its new start.
+        // Get the log's list of Raft terms before reading its first index. If the log is trimmed between the two calls,
+        // this list still has the term of the entry just before the new first index.
         var terms = raftLog.terms();
         if (index != raftLog.firstIndex() - 1) {
             return LogReader.super.termAt(index);

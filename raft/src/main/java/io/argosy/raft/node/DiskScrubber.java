@@ -55,8 +55,8 @@ final class DiskScrubber {
     private long corrupt;
     private long repaired;
     /**
-     * The corrupt entry ranges that are not repaired yet. They are remembered so that the statistics count each only
-     * once.
+     * The ranges of corrupt log entries that are not repaired yet. They are remembered so that the corruption
+     * statistics do not count the same range twice.
      */
     private List<CorruptRange> counted = List.of();
     /**
@@ -139,7 +139,7 @@ final class DiskScrubber {
     long step(long nowNanos) throws IOException {
         if (phase == Phase.RESTING) {
             if (count()) {
-                damageFound.run(); // A read may have found the corruption without reporting it.
+                damageFound.run(); // Report corruption that an ordinary log read has found.
             }
             if (config.interval().isZero()) {
                 return Long.MAX_VALUE;

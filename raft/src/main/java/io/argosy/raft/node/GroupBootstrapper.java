@@ -127,8 +127,9 @@ final class GroupBootstrapper {
                     .withFlush(config.storage().flush());
         }
         Membership existing = first.get().membership().orElseThrow();
-        // A late replica stores the result as entry 1, which must be the same in all logs. Older versions report only
-        // their current membership.
+        // Find the membership with which the Raft group was created. A replica that joins late writes it as log entry
+        // 1, which must be identical on all replicas. Peers of older versions do not report it, so fall back to the
+        // current membership.
         Membership initial = seeds.values().stream()
                 .flatMap(seed -> seed.initialMembership().stream())
                 .findFirst()

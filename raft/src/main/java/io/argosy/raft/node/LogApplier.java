@@ -228,8 +228,9 @@ final class LogApplier implements SteppedWorker {
             proposals.remove();
             head.listener.accept(new ProposeResult.Indeterminate(head.term));
         }
-        // Do not raise targetIndex to the snapshot's index yet, because readers treat all entries up to targetIndex as
-        // committed. The local log may still hold conflicting entries in that range.
+        // The state now comes from a snapshot, but targetIndex must not be raised to the snapshot's index yet. Log
+        // readers treat all entries up to targetIndex as committed, and the local log may still have conflicting,
+        // uncommitted entries in that range.
         window = new AppliedEntryHasher(due.index);
         retryBatch = List.of();
         appliedIndex = due.index;

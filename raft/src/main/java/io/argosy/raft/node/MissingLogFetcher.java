@@ -50,7 +50,10 @@ final class MissingLogFetcher {
     private Optional<ReplacementSegment> patch = Optional.empty();
     private List<ReplicaId> sources = List.of();
     private int source;
-    /** The index of the last entry that could not be fetched, and the number of peers that failed to provide it. */
+    /**
+     * The index of the log entry that a peer most recently failed to provide. The next field counts how many peers have
+     * failed to provide that entry.
+     */
     private long failedIndex;
 
     private int failures;
@@ -62,8 +65,8 @@ final class MissingLogFetcher {
 
     private boolean prepending;
     /**
-     * The index range of the corrupt segment that is being repaired. The field {@code wanted} is the part of that range
-     * that the replacement segment will contain.
+     * The index range of the corrupt segment file that is being repaired. The replacement file may cover only a part of
+     * this range; the field {@code wanted} holds that part.
      */
     private IndexRange file = new IndexRange(1, 1);
 
@@ -124,8 +127,8 @@ final class MissingLogFetcher {
         void change(RaftLogWriter.DiskAction action, Runnable done);
 
         /**
-         * Reports that the first entry of the given range cannot be repaired, because it is corrupt locally and the
-         * peers have trimmed it.
+         * Reports that the first log entry of the given range cannot be repaired. The local copy of that entry is
+         * corrupt, and the peers have already trimmed it from their logs.
          */
         void unrepairable(IndexRange entries);
 
@@ -255,8 +258,8 @@ final class MissingLogFetcher {
     }
 
     /**
-     * Fetches the first entries of the range to repair, to learn the term of the entry before them. The header of the
-     * replacement segment needs that term.
+     * Asks a peer for the term of the log entry just before the range that is being repaired. The header of the
+     * replacement segment file needs that term. The peer reports it along with the first entries of the range.
      */
     private void fetchPrevTerm() {
         IndexRange range = wanted;
@@ -388,8 +391,9 @@ final class MissingLogFetcher {
                 pace.consume(sizeOf(part.entries()), calls.nowNanos());
                 receiver.receive(part);
             } else {
-                // Failures are counted per log index, to notice when every peer has failed. Extending the log backward
-                // starts with two requests for different indexes. Count both under the index just before the local log.
+                // Choose the log index under which this failure is counted; the count shows when every peer has failed.
+                // A fetch of entries older than the local log begins with two requests for different indexes. Their
+                // failures must add up, so both use the index just before the local log.
                 long index = prepending && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
                 if (answer.isPresent() && answer.get() instanceof BulkTransferMessages.Rejected rejected) {
                     onRejected(index, rejected.reason());
@@ -552,7 +556,7 @@ final class MissingLogFetcher {
     /** Aborts the current fetch because the disk is full. */
     void abort() {
         if (phase == Phase.IDLE) {
-            later(RETRY_NANOS); // Retry later: the temporary file may not have been created.
+            later(RETRY_NANOS); // The disk may have been too full to even start a fetch, so retry later.
         } else if (phase != Phase.INSERTING) {
             abandon("disk full");
         }

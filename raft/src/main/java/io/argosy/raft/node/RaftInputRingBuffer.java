@@ -146,8 +146,8 @@ final class RaftInputRingBuffer {
     }
 
     /**
-     * Writes the six numeric values of an input into the next free slot. The following call of {@code append} completes
-     * that slot.
+     * Writes the six numbers that describe an event loop input into the next slot of the ring buffer. The caller must
+     * then call {@code append} to complete the slot.
      */
     private void setValues(long a, long b, long c, long d, long e, long f) {
         int at = (int) (count % INPUTS) * WORDS;

@@ -89,8 +89,8 @@ final class RaftLogWriter implements SteppedWorker {
 
     private final AtomicLong writableBytes = new AtomicLong();
     /**
-     * The extra bytes beyond {@code writableBytes} that may be written for commands that free disk space. Without this
-     * allowance, a log at its size limit would reject the command that trims it.
+     * How many bytes a command that frees disk space may write beyond the normal limit, {@code writableBytes}. Without
+     * this allowance, a full log would reject the very command that trims the log.
      */
     private volatile long overdraftBytes;
 

@@ -53,8 +53,8 @@ sealed interface RaftLoopEvent
     record DamageFound() implements RareEvent {}
 
     /**
-     * Reports that the first entry of the given range is corrupt locally and trimmed on the peers, so its log segment
-     * cannot be repaired.
+     * Reports that a corrupt log segment cannot be repaired. The first entry of the given range is corrupt on this
+     * replica, and the peers have already trimmed that entry from their logs.
      */
     record Unrepairable(IndexRange entries) implements RareEvent {}
 

@@ -107,8 +107,8 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final PendingAdminRequests requests;
     private final RaftAdminOperations operators;
 
-    // The queue of inputs for the event loop, followed by the counters that limit the queued proposals and peer
-    // messages.
+    // The queue of inputs for the event loop. The counters below it limit how many proposals and peer messages may be
+    // queued.
     private final Queue<RaftLoopEvent> inbox = new MpscUnboundedArrayQueue<>(1024);
     private final AtomicInteger inboxProposals = new AtomicInteger();
     private final AtomicLong inboxProposalBytes = new AtomicLong();
@@ -203,8 +203,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         RaftConfig.ElectionTiming timing = config.timing();
         RaftConfig.ReplicationLimits limits = config.limits();
         this.tickNanos = timing.tick().toNanos();
-        // Limit how long the idle event loop sleeps, because RaftCore treats a long gap between inputs as a pause of
-        // the whole process.
+        // Limit how long the idle event loop sleeps. RaftCore would mistake a long gap between its inputs for a freeze
+        // of the whole process, such as a GC pause.
         this.restNanosMax =
                 Math.min(2 * timing.heartbeat().toNanos(), timing.electionMin().toNanos() / 4);
         this.electionMinNanos = timing.electionMin().toNanos();
@@ -802,8 +802,9 @@ final class ReplicaEventLoop implements SteppedWorker {
         } else if (input instanceof RaftLoopEvent.SnapshotComplete complete) {
             decideOn(complete.manifest());
         } else if (input instanceof RaftLoopEvent.StateRestored restored) {
-            // Adjust the log to the restored snapshot. No append can run after this task: RaftCore stopped accepting
-            // entries when the installation began, so all its writes are already ahead in the writer's queue.
+            // The state machine has restored the snapshot, so queue a task on the log writer that adjusts the log to
+            // match. No earlier append can run after that task, because the queue is FIFO and RaftCore has accepted no
+            // entries since the snapshot installation began.
             SnapshotManifest manifest = restored.manifest();
             writer.change(
                     () -> {
@@ -844,9 +845,9 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     /**
-     * Reports log corruption and repairs to {@code RaftCore}. The corrupt ranges are read before the terms and
-     * memberships. If an entry is repaired between the two reads, it is therefore still reported as corrupt, and never
-     * as intact with an outdated term or membership.
+     * Tells {@code RaftCore} which log entries are corrupt, and which terms and memberships the log has. <p>A repair
+     * may run concurrently, so the corrupt ranges are read first and the terms and memberships second. In the opposite
+     * order, a just-repaired entry could be reported as intact but with its outdated term or membership.
      */
     private void followLog() {
         List<LostEntryRange> lost = corruptRanges();
@@ -856,9 +857,10 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     /**
-     * Requests a snapshot if the state machine cannot advance past a corrupt entry that no peer can provide. That entry
-     * is the first of the given range. Even if it is already applied, its segment cannot be repaired, so a later
-     * corrupt entry in the range may still block the state machine.
+     * Requests a snapshot if the state machine is blocked by a corrupt log entry that cannot be repaired. The argument
+     * is an index range in one segment file, and no peer can provide the first entry of that range. A segment is
+     * repaired only as a whole, so later corrupt entries in the range cannot be repaired either. They may block the
+     * state machine even if the first entry is already applied.
      */
     private void needSnapshotPast(IndexRange entries) {
         long appliedHere = applier.appliedIndex();
@@ -1003,7 +1005,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         try {
             while (!synced.await(SYNC_LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (failed.get() || closing) {
-                    return; // Closing the store fsyncs the log.
+                    return; // No need to wait: shutdown fsyncs the log when it closes the store.
                 }
             }
         } catch (InterruptedException e) {

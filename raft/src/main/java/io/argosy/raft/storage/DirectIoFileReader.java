@@ -24,9 +24,9 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     static final long PART_BYTES = 16 << 20;
 
     /**
-     * After this many bytes were read from one 16 MiB region with direct I/O, reads of that region switch to the page
-     * cache. More bytes than the region holds mean several readers, which benefit from caching. The extra quarter
-     * allows for one reader's overlapping reads.
+     * Once this many bytes of one 16 MiB region of the file were read with direct I/O, the region is read through the
+     * page cache instead. Reading more than the region's size implies several readers, which benefit from caching. The
+     * threshold is 25 % above that size, because a single reader's reads can overlap.
      */
     private static final long COLD_BYTES = PART_BYTES + PART_BYTES / 4;
 
@@ -61,8 +61,8 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
     private final Optional<ReopeningReadChannel> direct;
 
     /**
-     * For each 16 MiB region of the file, how many more bytes to read in the current mode before reconsidering it. A
-     * positive value means that the mode is direct I/O, and a negative one that it is the page cache.
+     * For each 16 MiB region of the file, the number of bytes left to read before choosing again between direct I/O and
+     * the page cache. The sign gives the current choice: positive for direct I/O, negative for the page cache.
      */
     private final Map<Long, Long> budgets = new HashMap<>();
 

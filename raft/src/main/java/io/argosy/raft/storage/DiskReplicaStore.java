@@ -250,8 +250,9 @@ public final class DiskReplicaStore implements ReplicaStore {
     @Override
     public RestoredRaftState restored(long appliedIndex) throws IOException {
         log.markLostUpTo(appliedIndex, "applied by the state machine, but not in the log");
-        // Update the backup file of the newest memberships. This had to wait until the end of the log was known,
-        // because recovery needed the old backup to replace lost membership entries.
+        // Save the newest Raft memberships to the file that backs them up. This is safe only now that recovery has
+        // determined where the log ends. Until then, the file's old contents were needed to replace lost membership
+        // entries.
         log.recordMemberships();
         List<TermStart> terms = log.terms();
         return new RestoredRaftState(
@@ -429,7 +430,7 @@ public final class DiskReplicaStore implements ReplicaStore {
         try (lock;
                 hardState;
                 log) {
-            // The resources are closed in reverse order, the lock last, even after a failure.
+            // try-with-resources closes in reverse order, even after a failure, so the directory lock is released last.
             if (hardState.unsyncedSince().isPresent() && log.isHealthy()) {
                 allowUnsynced(false);
             }

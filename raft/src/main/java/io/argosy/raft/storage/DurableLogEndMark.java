@@ -4,16 +4,16 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * A checkpoint of how far the log is known to be durable, stored in a separate file. Recovery uses it to classify
- * invalid data: before the checkpoint it is corruption, and after it a torn write. The checkpoint is a file position in
+ * A checkpoint of how far the log is known to be durable, stored in a separate file. At startup, invalid data before
+ * the checkpoint counts as corruption, and invalid data after it as a torn write. The checkpoint is a file position in
  * one segment, and implies that all older segments are durable too.
  *
  * @param firstIndex the lowest log index that must exist
  * @param segmentIndex the first index of the segment that contains the checkpoint
  * @param epoch the random ID of that segment
  * @param cuts a summary of the log truncations recorded in that segment
- * @param doubtFrom the start of an exception to the rule: corrupt entries from here to {@code doubtTo} may be torn
- *     writes, although they precede the checkpoint. 0 if there is no exception
+ * @param doubtFrom the first index of a range of corrupt entries that may be torn writes, although they lie before the
+ *     checkpoint. The range ends at {@code doubtTo}. The value is 0 if there is no such range
  */
 record DurableLogEndMark(
         long firstIndex,

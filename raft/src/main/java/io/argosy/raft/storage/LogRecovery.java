@@ -113,8 +113,8 @@ final class LogRecovery {
         if (!writable) {
             startAfterGap();
         }
-        // Corrupt entries that an earlier recovery recorded as possible torn writes keep that status. Records written
-        // after that recovery do not prove that those entries were ever durable.
+        // An earlier startup may have marked some corrupt entries as possible torn writes, which were perhaps never
+        // fsynced. Keep that mark. Data written since then does not prove that those entries were ever durable.
         mark.ifPresent(m -> damage.stream()
                 .filter(d -> m.doubtFrom() != 0 && d.fromIndex() >= m.doubtFrom() && d.toIndex() <= m.doubtTo())
                 .filter(d -> !doubtful.contains(d))
@@ -232,8 +232,9 @@ final class LogRecovery {
     }
 
     /**
-     * Returns whether the membership in a segment header is obsolete, because its log entry was truncated after the
-     * header was written. Such a membership is missing from the backup file of the newest memberships.
+     * Returns whether the Raft membership stored in a segment header is obsolete. That happens if the membership's log
+     * entry was truncated after the header was written. It is detected by comparing with the backup file of the newest
+     * memberships, which no longer lists a truncated membership.
      */
     private boolean isOutdated(IndexedMembership config) {
         List<IndexedMembership> newest = recorded.orElse(List.of());
@@ -356,9 +357,9 @@ final class LogRecovery {
         termsKnown.addAll(scan.termsKnown);
         doubtful.addAll(scan.doubtful);
         nextIndex = scan.lastIndex() + 1;
-        // If this segment ends with a truncation record, a crash may have kept that truncation from deleting the next
-        // segment. The next segment's header says how many truncations this segment had when the next was created. If
-        // there are more now, the next segment is such a leftover.
+        // Detect a log truncation that a crash interrupted before it had deleted the next segment file. Each segment's
+        // header stores how many truncation records its predecessor had at that time. If this segment ends with a
+        // truncation record and now has more of them, the next segment is obsolete.
         boolean truncated = scan.endsWithTruncation()
                 && next.flatMap(SegmentFile::header)
                         .map(h -> h.before().epoch() == header.epoch()
@@ -421,8 +422,8 @@ final class LogRecovery {
     }
 
     /**
-     * Records entries as lost if the checkpoint of how far the log is durable points into a segment file that no longer
-     * exists.
+     * Detects that segment files are missing from the end of the log, and records their entries as lost. A checkpoint
+     * file says up to which segment the log was durable, so that segment must exist.
      */
     private void checkMark() {
         if (mark.isEmpty()) {

@@ -83,11 +83,11 @@ record LogRepairPlanner(
     }
 
     /**
-     * Returns whether the term and membership in the segment's header may be guesses. They are guessed if the preceding
-     * entries were already lost when the segment was created.
+     * Returns whether the segment's header may be wrong about the Raft term and membership just before the segment.
+     * Those values had to be guessed if the preceding log entries were already lost when the segment was created.
      *
-     * <p>If the entries were lost later, the header is reliable. In that case, it describes a preceding segment that is
-     * now missing or shorter.
+     * <p>If the preceding entries were lost only later, the header is reliable. That case is recognizable: the header
+     * then describes a preceding segment file that is now missing or shorter.
      */
     boolean mayHaveWrongHeader(Optional<LogSegment> inFront, LogSegment segment) {
         SegmentHeader header = segment.header;

@@ -129,8 +129,8 @@ final class MembershipFile implements Closeable {
     }
 
     /**
-     * Returns the given memberships with the snapshot's membership added. The snapshot proves that its membership was
-     * still in effect at its last index. Any local membership that contradicts this is dropped.
+     * Returns the given list of Raft memberships with the snapshot's membership added. A snapshot's membership is known
+     * to be in effect at the snapshot's last index, so any membership in the list that contradicts this is dropped.
      */
     static List<IndexedMembership> merged(List<IndexedMembership> configs, SnapshotManifest snapshot) {
         if (snapshot.config().isEmpty()) {

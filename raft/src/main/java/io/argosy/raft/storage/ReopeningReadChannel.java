@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /**
- * A thread-safe read-only file channel. An interrupted reader closes the underlying channel, so it is reopened for the
- * other readers, unless the file was deleted.
+ * A read-only file channel that several threads can share. Java closes a channel when a thread is interrupted while
+ * reading from it. This class then reopens the channel for the other threads, unless the file was deleted.
  */
 final class ReopeningReadChannel implements Closeable {
 

@@ -84,8 +84,9 @@ final class SegmentIndex {
     }
 
     /**
-     * Updates this index after a fresh scan of the segment has found corruption. Readers cannot scan forward across
-     * corrupt or truncated data. So the position of the first entry after each such gap is copied from the scan.
+     * Updates this sparse index after a new scan of the segment file has found corruption. A reader normally finds an
+     * entry by reading forward from an indexed position, but cannot read across corrupt or truncated data. This method
+     * therefore copies from the scan the position of the first entry after each such gap.
      */
     void mergeBreaks(SegmentIndex scanned) {
         long[][] found = scanned.copy();

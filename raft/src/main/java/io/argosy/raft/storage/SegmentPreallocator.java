@@ -20,8 +20,8 @@ final class SegmentPreallocator implements Closeable {
     private static final int CHUNK_BYTES_MIN = 4 << 10;
     private static final int CHUNK_BYTES_MAX = 1 << 20;
     /**
-     * The minimum distance between the log's write position and the zeros being written ahead of it, in chunks. A chunk
-     * is 1 MiB with the default segment size.
+     * Zeros are written at least this many chunks ahead of the log's write position. A chunk is the amount zeroed in
+     * one step, 1 MiB with the default segment size.
      */
     private static final int LEAD_CHUNKS = 4;
     /**

@@ -169,9 +169,9 @@ final class SegmentReader {
     }
 
     /**
-     * Narrows a sparse index lookup to the entry's exact file position, by skipping from one entry header to the next.
-     * This is worthwhile only where the sparse index has large gaps. It can have them after a restart, when it lists
-     * only the start of each batch of entries.
+     * Finds a log entry's exact file position. Starts at the nearby position that the segment's sparse index gives, and
+     * skips from one entry header to the next. This is worthwhile only where the indexed positions are far apart. That
+     * can be so after a restart, when the index lists only the start of each batch of entries.
      */
     private SegmentIndex.ReadPosition near(SegmentIndex.ReadPosition place, long index, long end) throws IOException {
         long stop = Math.min(end, place.nextPosition());

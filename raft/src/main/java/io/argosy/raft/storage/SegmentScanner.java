@@ -153,7 +153,7 @@ final class SegmentScanner {
 
     SegmentScanner run() throws IOException {
         while (next()) {
-            // The loop condition does the work.
+            // Each call of next() scans one record.
         }
         return this;
     }
@@ -405,9 +405,9 @@ final class SegmentScanner {
     }
 
     /**
-     * Handles a log truncation whose marker record is unreadable, by discarding the scanned entries that it may have
-     * removed. Such a truncation is detected when the summary {@code known} counts more truncations than the scan has
-     * seen.
+     * Handles a log truncation whose record in the file is unreadable. The argument {@code known} says how many
+     * truncations the segment should contain. If the scan has seen fewer, it discards the entries that the missed
+     * truncation may have removed.
      */
     private void applyLostTruncations(SegmentRecordHeader.TruncationSummary known, int seenNext) {
         if (known.count() - seenNext > cuts.count() && known.lowestIndex() < nextIndex) {

@@ -28,8 +28,8 @@ final class SegmentVerifier implements Closeable {
      */
     SegmentVerifier(LogSegment acquired) {
         this.segment = acquired;
-        // Read the segment's truncation count before the scanner reads the end position, so that isCurrent() detects
-        // any concurrent truncation.
+        // Remember the segment's truncation count now, before the scan reads where the segment ends. In this order,
+        // isCurrent() detects every truncation that happens during the verification.
         this.cutsBefore = acquired.cuts;
         this.scan = scanOf(acquired);
     }

@@ -393,8 +393,8 @@ final class SegmentedLog implements RaftLog {
      */
     void saveMark() throws IOException {
         synchronized (tail) {
-            // Set the flag before reading the checkpoint, so that a concurrent log fsync clears the flag and causes
-            // another save.
+            // Set the "saved" flag before reading the checkpoint to save. If the log is fsynced concurrently, that
+            // clears the flag again, so the newer checkpoint is saved next time.
             markSaved = true;
             tail.save(mark.encode());
         }
@@ -591,9 +591,11 @@ final class SegmentedLog implements RaftLog {
     }
 
     /**
-     * Returns whether {@code next} directly follows {@code segment}, with no missing segment between them. Only then
-     * can recovery infer from a truncation marker in {@code segment} that {@code next} is obsolete. Otherwise the
-     * caller must delete the later segment files before it writes the marker (compare {@link #restartAt}).
+     * Returns whether {@code next} directly follows {@code segment}, with no segment file missing between them.
+     *
+     * <p>This matters when the log is truncated inside {@code segment}, which appends a truncation record to it. After
+     * a crash, that record tells recovery that a directly following segment is obsolete. Across a gap it does not, so
+     * the caller must delete the later segment files before writing the record (compare {@link #restartAt}).
      */
     private static boolean isNextLinked(LogSegment segment, LogSegment next) {
         return next.header.before().epoch() == segment.header.epoch() || next.firstIndex() == segment.lastIndex + 1;
@@ -734,15 +736,15 @@ final class SegmentedLog implements RaftLog {
         LogRepairPlanner repair = repair();
         int dropped = -1;
         for (int i = 0; i < all.size() && all.get(i).firstIndex() - 1 <= upToIndex; i++) {
-            // A trim must not stop at a segment whose header may contain guesses. After the trim, that header would be
-            // the only source of the term and membership that precede the log.
+            // Avoid making a segment the first of the log if its header may hold a guessed term or membership. The
+            // first segment's header is the only record of the term and membership that precede the log.
             Optional<LogSegment> inFront = i == 0 ? Optional.empty() : Optional.of(all.get(i - 1));
             if (!repair.hasWrongHeader(all.get(i)) && !repair.mayHaveWrongHeader(inFront, all.get(i))) {
                 dropped = i;
             }
         }
-        // Nothing to trim unless the log's first index would advance. Trimming zero segments can still advance it, if
-        // the oldest segment files are missing.
+        // Stop if the trim would not raise the log's first index. Comparing indexes is necessary because the oldest
+        // segment files may be missing, and a trim can then raise the index without removing a segment.
         if (dropped < 0 || all.get(dropped).firstIndex() <= firstIndex) {
             return;
         }
@@ -770,7 +772,7 @@ final class SegmentedLog implements RaftLog {
                 }
                 disk.syncDirectory(folder);
             }
-            markSaved = false; // Wakes the background thread to delete surplus spare files.
+            markSaved = false; // Makes the background thread delete unneeded trimmed segment files.
             onSynced.run();
         } catch (IOException e) {
             throw fail(e);
@@ -933,13 +935,14 @@ final class SegmentedLog implements RaftLog {
         boolean fits = prepends
                 || (noTruncationSince(patch.truncationsBefore())
                         && patchRanges().contains(patch.range()));
-        // If the term of the entry after the replacement segment is unknown, assume at least the segment's last term,
-        // because terms never decrease.
+        // Determine the term of the entry that follows the replacement segment. If corruption has made that term
+        // unknown, assume at least the replacement's last term, because terms never decrease.
         long termBehind = termKnown(to + 1) ? termAt(to + 1) : Math.max(termAt(to + 1), made.lastTerm());
         if (!fits || !repair().termsFit(made.terms, from, to) || made.lastIndex != to) {
             return false;
         }
-        // Signal the file replacement through the truncation counter, so that concurrent readers of the old file retry.
+        // Increment the truncation counter although this is no truncation. Threads that are reading the replaced
+        // segment file notice the change and retry.
         countTruncation();
         try {
             insert(made, from, to, termBehind);

@@ -21,9 +21,8 @@ final class SpareSegmentPool {
     static final String SUFFIX = ".spare";
 
     /**
-     * The pool may always keep this many spare files. If the log has more segments than this, the pool may keep one
-     * spare file per segment. That many can be needed, because a busy log may trim half of its segments at once and
-     * then recreate them.
+     * The lower bound for the pool's capacity, in files. The capacity is otherwise the number of segments in the log,
+     * because a busy log may trim half of its segments at once and then need as many new files.
      */
     private static final int FILES_MIN = 2;
 

@@ -49,8 +49,9 @@ final class DuplicatePeerDetector {
     }
 
     /**
-     * Records the random process ID (incarnation) that the peer reported when a stream to its address opened. Older
-     * versions only echo the caller's ID, which is ignored.
+     * Records which process listens at the peer's address, after a stream to that address has opened. The process is
+     * identified by its incarnation, a random ID chosen at startup. An older version reports 0 or echoes this process's
+     * own ID; both values are ignored.
      */
     void reached(ReplicaId peer, PeerStreamKind kind, long incarnation) {
         rejectedBy.remove(peer);
@@ -64,9 +65,9 @@ final class DuplicatePeerDetector {
     }
 
     /**
-     * Returns whether a process other than the given one listens at the peer's address. Processes are identified by a
-     * random incarnation ID. If so, either the peer has restarted, or the given process runs on a copy of the peer's
-     * data directory.
+     * Returns whether the process at the peer's address has an incarnation other than the given one. An incarnation is
+     * a random ID that a process chooses at startup. A mismatch means that the peer has restarted, or that the given
+     * incarnation belongs to a duplicate running on a copy of the peer's data directory.
      */
     boolean isElsewhere(ReplicaId peer, long incarnation) {
         boolean answers = false;

@@ -453,7 +453,10 @@ public final class GrpcPeerTransport implements PeerTransport {
         return incarnations.rejection();
     }
 
-    /** Returns the reason if a peer rejects this process's streams, such as a different secret, group or version. */
+    /**
+     * Returns why a peer rejects this process's streams, or empty if no peer does. Typical reasons are a different
+     * cluster secret, Raft group or version.
+     */
     public Optional<String> peerRejection() {
         return rejectedBy.entrySet().stream()
                 .findFirst()
@@ -549,7 +552,10 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final class StreamEventHandler implements OutboundPeerStream.StreamListener {
         private final ReplicaId peer;
         private final PeerStreamKind kind;
-        /** Whether the peer was seen alive since it was last reported dead. Shared by all streams to the peer. */
+        /**
+         * Whether the peer is considered alive. Set when the peer is seen running, and cleared when its death is
+         * reported. All streams to the same peer share this flag.
+         */
         private final AtomicBoolean up;
 
         private final PeerListener toTell = listener.orElseThrow();

@@ -156,8 +156,8 @@ final class OutboundPeerStream {
     }
 
     /**
-     * Returns the gRPC channel of this stream if it is open, so that other RPCs can share the connection. Those RPCs
-     * must be no larger than the stream's own messages.
+     * Returns this stream's gRPC channel so that other RPCs can share the connection, or empty if the stream is not
+     * open. The messages of those RPCs must be no larger than the stream's own messages.
      */
     Optional<ManagedChannel> connection() {
         return currentAttempt().filter(ConnectionAttempt::isOpen).map(a -> a.channel);

@@ -80,8 +80,9 @@ final class CompletionCommand implements Runnable {
     }
 
     private static String script(CommandLine root) {
-        // Only these options take a name that the completion script must look up by running the CLI. The script gets a
-        // list of all other options with values, so that it does not start a JVM for them.
+        // The options whose value is a profile or consumer group name. To complete such a value, the shell script must
+        // run the CLI. The script is told all other options that take a value, so that it avoids starting a JVM for
+        // them.
         List<String> nameOptions = List.of("--profile", "--group", "-g");
         String others = withSubcommands(root)
                 .flatMap(command -> command.getCommandSpec().options().stream())

@@ -340,7 +340,8 @@ public final class AdminClient implements AutoCloseable {
                         "the replica advertises no admin address; check its 'admin' address under 'replicas' in"
                                 + " the broker configuration");
             }
-            // Name the replica, because a load balancer can pass the request to any replica of the broker group.
+            // Put the target replica's ID in a request header, because a load balancer can route the request to any
+            // replica of the broker group.
             Metadata target = new Metadata();
             target.put(ClientHeaders.TARGET_REPLICA, Integer.toString(replica.replicaId()));
             T answer = askAt(

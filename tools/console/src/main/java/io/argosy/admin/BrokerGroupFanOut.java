@@ -226,8 +226,8 @@ public final class BrokerGroupFanOut {
     }
 
     /**
-     * Counts a settings change as fully successful although some broker groups were unreachable, because they will copy
-     * the settings from the others when they return. Tells the user so.
+     * Treats a settings change as fully successful even though some broker groups were unreachable. Those broker groups
+     * will copy the settings from the others when they are back. Prints a note that tells the user so.
      *
      * @param changedMillis the change's timestamp from a broker group's response; 0 if the settings will not be copied,
      *     in which case this method does nothing

@@ -34,8 +34,8 @@ public final class TopicBrowser implements AutoCloseable {
         long in(PullConsumer consumer, QueueRef queue);
 
         /**
-         * Returns the lowest offset that the user asked to see. If a queue has not reached that offset yet, reading
-         * starts at the queue's end, and the browser drops new messages below the offset.
+         * Returns the lowest offset that the user asked to see. If a queue ends before that offset, reading starts at
+         * the queue's end. Newly arriving messages are then discarded until the offset is reached.
          */
         default long firstOffset() {
             return 0;

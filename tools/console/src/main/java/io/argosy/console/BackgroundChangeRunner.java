@@ -31,8 +31,8 @@ final class BackgroundChangeRunner implements AutoCloseable {
     private final Duration patience;
 
     /**
-     * The name of the user who started each running command. Its size is checked to limit the number of threads. Access
-     * is synchronized on the list.
+     * One element per running command: the name of the user who started it. The list's size is used to limit the number
+     * of threads. Access is synchronized on the list.
      */
     private final List<String> running = new ArrayList<>();
 

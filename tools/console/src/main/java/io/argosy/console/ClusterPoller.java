@@ -71,8 +71,9 @@ final class ClusterPoller implements AutoCloseable {
     private final Map<String, GroupStatsSample> before = new HashMap<>();
 
     /**
-     * The state of the dead-letter topics when their messages were last counted: their statistics, and how far they had
-     * been redriven. Counting is repeated only if this state changes.
+     * A fingerprint of the dead-letter topics from when their messages were last counted. It consists of the topics'
+     * statistics, and how many of their messages had been sent back for redelivery. The messages are counted again only
+     * if the fingerprint changes.
      */
     private List<Object> letterSigns = List.of();
 
@@ -312,8 +313,7 @@ final class ClusterPoller implements AutoCloseable {
         GroupFigures before = last.figures();
         GroupFigures now = row.figures();
         boolean deserted = before.getClients() == 0 && now.getClients() == 0;
-        return !before.getTopicsList()
-                        .equals(now.getTopicsList()) // A new subscription adds the topic's old messages to the counts.
+        return !before.getTopicsList().equals(now.getTopicsList()) // A new subscription makes the counters jump.
                 || now.getDeletedUnread() < before.getDeletedUnread()
                 || (deserted
                         && MessageCounts.of(row.total()).taken()

@@ -408,8 +408,8 @@ final class ConsoleApiHandler {
             ArrayNode past = answer.putArray("past");
             seen.get().past().writeTo(past, known.atMillis(), span);
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
-                // Make the chart end at the lag that this page shows, because the background poller may have recorded a
-                // newer lag in the meantime.
+                // Set the last point of the lag chart to the lag that the page shows as a number. They could otherwise
+                // differ, because the background poller may have recorded a newer lag in the meantime.
                 past.set(past.size() - 1, seen.get().facts().lag());
             }
         }
@@ -417,7 +417,8 @@ final class ConsoleApiHandler {
 
     /** Returns the group's connected and recently disconnected consumers, or an empty list if the query fails. */
     private List<ListClients.Row> clientsOf(String group) {
-        // Without a leader, or with older brokers, the rest of the page is still worth showing.
+        // Ignore any failure to list the consumers, as happens without a leader or with older brokers. The rest of the
+        // consumer group's page is still useful.
         return CommandFailure.unless(
                         any -> true, () -> reader.report(new ListClients(group)).items())
                 .orElse(List.of());

@@ -84,9 +84,9 @@ final class ConsoleAuthenticator {
         try {
             var caller = backend.reader().report(new DescribeCurrentUser()).caller();
             if (!caller.getUser().equals(user)) {
-                // Reject the login, because the cluster authenticated a different user than the one entered. This
-                // happens if requests cannot be signed with the entered name. The cluster then identifies the caller by
-                // the console's own TLS certificate.
+                // Reject the login, because the cluster identified the caller as a different user than the one who is
+                // logging in. This happens if the entered user name cannot be used to sign requests. The cluster then
+                // falls back to the identity in the console's own TLS certificate.
                 return JsonResponse.error(403, "there is no such user");
             }
         } catch (CommandFailure e) {

@@ -22,7 +22,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code argosy backup hand-over}: prepares a planned switch to a standby cluster. */
+/**
+ * {@code argosy backup hand-over}: prepares a planned switch to a standby cluster. Stops serving clients, and waits
+ * until every acknowledged message is in the backup.
+ */
 @Command(
         name = "hand-over",
         description = {
@@ -78,7 +81,10 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
                         + " backup promote --take-over --yes");
     }
 
-    /** Fails unless every broker group can complete the hand-over. Called before any of them stops serving clients. */
+    /**
+     * Fails unless every broker group is ready for the planned switch to a standby cluster. Called before any broker
+     * group stops serving clients.
+     */
     private static void requireAllReady(AdminClient admin, BrokerGroupFanOut each) {
         List<Row> rows = new DescribeBackup().run(admin, each).items();
         each.requireAll("a hand-over needs all broker groups");
@@ -106,7 +112,8 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
                 return rows;
             }
             for (Row row : behind) {
-                // A follower that answers during an election may not have applied the hand-over yet.
+                // Fail if the leader says that the switch to the standby cluster is no longer in progress. Ignore a
+                // follower's response, because the follower may not have applied the start of the switch yet.
                 CommandFailure.rejectIf(
                         row.fromLeader() && row.backup().getState() != State.HANDING_OVER,
                         "the hand-over did not complete: the backup of broker group " + row.brokerGroup() + " is now "

@@ -20,7 +20,8 @@ final class BackupSettingsCommands {
     private BackupSettingsCommands() {}
 
     private static ClusterChange withWindow(Action action, @Nullable Duration window) {
-        // Reject a zero window here. In the request, zero means "unchanged", so the broker would accept it.
+        // Reject a backup window (how far back a restore must be possible) of zero. The broker would not reject it,
+        // because zero in the request means "keep the current window".
         CommandFailure.usageIf(window != null && window.isZero(), "the backup window must be from 1m to 3650d");
         return new ChangeBackup(action, Optional.ofNullable(window));
     }

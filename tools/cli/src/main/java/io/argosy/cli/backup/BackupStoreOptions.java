@@ -43,7 +43,10 @@ final class BackupStoreOptions {
         return keyFile.isPresent() ? ArchiveKeys.load(keyFile.get()) : ArchiveKeys.NONE;
     }
 
-    /** Opens the store. Unlike a broker, a command also accepts a directory relative to the working directory. */
+    /**
+     * Opens the object store or directory that holds the backup. A relative directory path is allowed here, although a
+     * broker's configuration does not allow one.
+     */
     ObjectStore open() throws IOException {
         StoreOptions defaults = StoreOptions.DEFAULT;
         try {

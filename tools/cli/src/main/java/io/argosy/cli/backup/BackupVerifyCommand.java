@@ -17,7 +17,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code argosy backup verify}: checks a backup in its store. */
+/**
+ * {@code argosy backup verify}: checks that a backup is complete and intact, by reading it directly from where it is
+ * stored.
+ */
 @Command(
         name = "verify",
         description = {

@@ -30,7 +30,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code argosy backup promote}: ends the replay of restored broker groups, and starts them. */
+/**
+ * {@code argosy backup promote}: makes restored or standby broker groups stop replaying the backup and start serving
+ * clients.
+ */
 @Command(
         name = "promote",
         description = {
@@ -95,7 +98,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
             var unused = admin.secret();
             List<RestoringGroup> groups = admin.withRetries(() -> RestoringGroup.find(probe, addresses));
             confirmation.require("the replicas at " + String.join(", ", addresses), () -> consequence(groups));
-            // Promote no broker group until all of them can be promoted.
+            // Wait until every broker group has replayed its backup, before letting any of them serve clients.
             List<Replica> ready = groups.stream()
                     .map(group -> awaitReplay(admin, probe, group))
                     .toList();
@@ -154,7 +157,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                 CommandFailure.rejectIf(
                         restore.getTargetMillis() != 0 || restore.getReplayedIndex() == 0,
                         "the replay of broker group " + group.name() + " has stopped: " + failed.problem());
-                return failed; // A standby that cannot read the backup; the replica decides whether it is promoted.
+                return failed; // A standby that cannot read the backup may still accept promotion.
             }
             int percent = replaying
                     .flatMap(Replica::restore)
@@ -181,8 +184,8 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     }
 
     /**
-     * Sends the promotion request to one replica. A replica that is already promoted no longer serves that request, so
-     * each attempt first checks the replica's state.
+     * Asks one replica to stop replaying the backup and start serving clients (promotion). A promoted replica no longer
+     * handles this request, so each attempt first checks whether the replica is already promoted.
      */
     private Promotion promote(AdminClient admin, String address) {
         var request = PromoteStandbyRequest.newBuilder().setTakeOver(takeOver).build();

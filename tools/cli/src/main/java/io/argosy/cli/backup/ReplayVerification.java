@@ -16,18 +16,19 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The result of {@code argosy backup verify --replay} for one broker group.
+ * The result of {@code argosy backup verify --replay} for one broker group. That command replays the backed-up log from
+ * one state checkpoint to a newer checkpoint, and compares the resulting state with the newer checkpoint.
  *
- * @param failed whether the replay stopped or its result differs from the newer checkpoint
+ * @param failed whether the replay stopped early or the two states differ
  */
 record ReplayVerification(boolean failed, String finding) {
 
     private static final int DIFFERENCES_SHOWN = 5;
 
     /**
-     * Replays the current timeline in a temporary directory.
+     * Verifies a backup by replaying its current log history (timeline) in a temporary directory.
      *
-     * @param progress receives a note for each tenth of the replay
+     * @param progress receives a message each time another 10 % has been replayed
      */
     static ReplayVerification of(Archive archive, Consumer<String> progress) throws IOException {
         Path scratch = Files.createTempDirectory("argosy-replay");

@@ -19,12 +19,17 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A broker group that is being restored from a backup, or was. Until its promotion it is unknown to name servers, so
- * commands find it through the admin address of one of its replicas.
+ * A broker group that is being restored from a backup, or has been restored. Name servers do not know such a broker
+ * group until {@code argosy backup promote} makes it serve clients. Commands therefore find it through the admin
+ * address of one of its replicas.
  */
 record RestoringGroup(String name, List<Replica> replicas) {
 
-    /** @param response empty if the replica is unreachable */
+    /**
+     * One replica of a broker group that is being restored from a backup, with the status that the replica reported.
+     *
+     * @param response the replica's status; empty if the replica is unreachable
+     */
     record Replica(String group, String address, Optional<DescribeReplicaResponse> response, String failure) {
 
         Optional<RestoreInfo> restore() {
@@ -66,7 +71,10 @@ record RestoringGroup(String name, List<Replica> replicas) {
         }
     }
 
-    /** The timeout for asking a replica during a promotion, which must not wait for one that is switched off. */
+    /**
+     * The timeout for a status request to one replica during {@code argosy backup promote}. It is short, so that a
+     * powered-off replica does not hold up the command.
+     */
     static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(5);
 
     static final OutputFields<Replica> FIELDS = new OutputFields<Replica>()
@@ -82,9 +90,11 @@ record RestoringGroup(String name, List<Replica> replicas) {
             .jsonIfSet("problem", Replica::problem);
 
     /**
-     * Finds the broker groups of the given replicas, and asks all their replicas.
+     * Returns the broker groups to which the replicas at the given addresses belong, with the status of every replica
+     * in those groups.
      *
-     * @throws CommandFailure if an address belongs to no restore, or is unreachable and its broker group is unknown
+     * @throws CommandFailure if a given replica is not being restored from a backup, or is unreachable and belongs to
+     *     no broker group that was found
      */
     static List<RestoringGroup> find(AdminClient admin, List<String> addresses) {
         List<RestoringGroup> groups = new ArrayList<>();
@@ -125,7 +135,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
                 .toList();
     }
 
-    /** Asks the replicas again. */
+    /** Returns a copy of this broker group with a newly requested status for each replica. */
     RestoringGroup refreshed(AdminClient admin) {
         return new RestoringGroup(
                 name, ask(admin, name, replicas.stream().map(Replica::address).toList()));
@@ -144,7 +154,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
                 .toList();
     }
 
-    /** Describes the time that the broker group is restored to. */
+    /** Returns the point in time to which the broker group is restored from its backup, as text for the user. */
     String target() {
         return replicas.stream()
                 .flatMap(replica -> replica.restore().stream())
@@ -156,7 +166,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
                 .orElse("at the end of the backup");
     }
 
-    /** Returns the first replica that is in one of the states, which are tried in order. */
+    /** Returns a replica that is in one of the given restore states, preferring the states that are listed first. */
     Optional<Replica> firstIn(RestoreState... states) {
         return List.of(states).stream()
                 .flatMap(state -> replicas.stream().filter(replica -> replica.is(state)))

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 /**
  * The result of {@code argosy backup verify} for one broker group, as text and JSON.
  *
- * @param contentsRead whether the objects were downloaded
- * @param replay the result of the replay, if one was requested
+ * @param contentsRead whether the backup's files were downloaded from the object store for the check
+ * @param replay the result of a test replay of the backup, if {@code --replay} was given
  */
 record VerifiedBackup(
         String brokerGroup, boolean contentsRead, VerificationReport report, Optional<ReplayVerification> replay) {
@@ -43,7 +43,10 @@ record VerifiedBackup(
             .column("STATE", row -> row.head().seal().isPresent() ? "sealed" : "open")
             .column("TIMELINE", row -> row.head().timeline().toString());
 
-    /** Returns a table of the restorable periods, followed by the gaps, the damage and a summary of each group. */
+    /**
+     * Formats the verification results as text. A table lists the time ranges to which each broker group can be
+     * restored. The lines below it describe missing or corrupt backup data, and summarize each broker group's backup.
+     */
     static String text(List<VerifiedBackup> backups) {
         List<Row> rows = backups.stream().flatMap(VerifiedBackup::rows).toList();
         StringBuilder text = new StringBuilder(rows.isEmpty() ? "" : TerminalTable.of(COLUMNS, rows));

@@ -88,8 +88,8 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
 
     /**
      * Keeps the broker group's feature level (its data format version) from rising above {@code level}. The limit is
-     * sent to every reachable replica. One replica with the limit is enough to enforce it, so removing the limit later
-     * must reach all replicas.
+     * sent to every reachable replica. A single replica that has the limit blocks the rise, so the limit must later be
+     * removed from all replicas.
      */
     private static void hold(AdminClient admin, Group group, int level) {
         CommandFailure.usageIf(

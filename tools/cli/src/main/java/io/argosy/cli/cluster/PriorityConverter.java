@@ -15,7 +15,7 @@ final class PriorityConverter implements ITypeConverter<Integer> {
                 return priority;
             }
         } catch (NumberFormatException e) {
-            // Reported by the exception below.
+            // Not a number: fall through to the usage error below.
         }
         throw new TypeConversionException(
                 "'" + text + "' is not a priority: use a number from 0 to " + RaftMember.PRIORITY_MAX);

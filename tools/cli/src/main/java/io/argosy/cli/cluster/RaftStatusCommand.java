@@ -57,8 +57,8 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
     private static GroupStatus fetchStatus(AdminClient admin, Group group) {
         DescribeReplicaResponse seen = admin.describe(group);
         if (seen.getLeaderId() != 0) {
-            // The leader uses the same flag for a follower with a slow disk and for one that an operator has drained.
-            // Ask the flagged followers directly to tell the two apart.
+            // The leader reports a follower as unfit to lead in two cases: its disk is slow, or an operator has
+            // prepared it for shutdown (drained it). Ask those followers directly to find out which case applies.
             List<Replica> unwilling = group.replicas().stream()
                     .filter(replica -> ObservedReplica.progress(seen, replica.replicaId())
                             .filter(peer -> peer.getDiskSlow() && !peer.getSilent())

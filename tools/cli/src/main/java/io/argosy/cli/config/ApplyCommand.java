@@ -112,7 +112,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         return plan;
     }
 
-    /** Runs the steps in order, and stops at the first failure. */
+    /** Runs the planned configuration changes in order, and stops at the first failure. */
     private void execute(Plan plan, List<Change> changes) {
         int applied = 0;
         for (Plan.Step step : plan.steps()) {
@@ -135,14 +135,20 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         }
     }
 
-    /** Prints a change as a line of text. The other output formats list all changes in the final report. */
+    /**
+     * Prints one configuration change as a line of text. Prints nothing for JSON or YAML output, where the final report
+     * lists all changes.
+     */
     private void print(Change change) {
         if (common.output().isTable()) {
             common.showText(KIND, change.json(), change.text());
         }
     }
 
-    /** Prints the result, given that the first {@code applied} changes were made. */
+    /**
+     * Prints the final report of {@code argosy apply}. Only the first {@code applied} changes in the list were actually
+     * made.
+     */
     private void report(Plan plan, List<Change> changes, int applied) {
         ObjectNode body = JsonDocuments.object();
         ArrayNode items = body.putArray("changes");

@@ -34,7 +34,8 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
                 return setting + " " + text(to);
             }
             if (setting.startsWith("permissions") && from.isPresent()) {
-                // These lists can be long, so show only the permissions that are granted or revoked.
+                // A user's permission list can be long, so show only the added and removed permissions instead of the
+                // old and new lists.
                 return Stream.concat(
                                 missing(to, from.get()).map(item -> "grant " + item),
                                 missing(from.get(), to).map(item -> "revoke " + item))
@@ -63,7 +64,7 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
         return new Change(Action.DELETE, section, name, List.of());
     }
 
-    /** Returns one line, such as {@code ~ topic orders: queues 8 -> 16}. */
+    /** Describes this configuration change in one line, such as {@code ~ topic orders: queues 8 -> 16}. */
     String text() {
         String settings = differences.stream().map(each -> each.text(action)).collect(Collectors.joining(", "));
         return action.symbol + " " + section.describe(name) + (settings.isEmpty() ? "" : ": " + settings);

@@ -133,7 +133,10 @@ final class ClusterSettingsPlanner {
         usersToDisable.forEach(name -> changes.add(new Change(Change.Action.ALTER, USERS, name, List.of(disabling))));
     }
 
-    /** Reads the secret for a user who has none. An existing secret is never replaced, because clients use it. */
+    /**
+     * Plans to give a user the secret from the file that the configuration names, if the user has no secret yet. An
+     * existing secret is never replaced, because clients authenticate with it.
+     */
     private void planSecret(Resource<UserEntry, UserEntry> wanted, User.Builder user, boolean exists) {
         String name = wanted.name();
         var from = wanted.get(SECRET_FROM);
@@ -158,7 +161,8 @@ final class ClusterSettingsPlanner {
                 secrets.put(name, secret.getBytes(UTF_8));
             }
         } catch (IOException | InvalidPathException e) {
-            // An unreadable file is an error only if the user has no secret yet. Later runs may lack the file.
+            // An unreadable secret file is an error only if the user has no secret yet. Once the secret is stored in
+            // the cluster, 'argosy apply' must also work without the file.
             if (user.getSecretsCount() == 0) {
                 plan.reject(subject + "cannot read " + from.get().value() + ": "
                         + (e instanceof IOException failure ? FileErrorText.of(failure) : e.getMessage()));
@@ -220,7 +224,10 @@ final class ClusterSettingsPlanner {
         });
     }
 
-    /** Makes all changes except storing secrets. The settings may be newer than those that the plan was based on. */
+    /**
+     * Edits the given cluster-wide settings to match the configuration files, except for users' secrets. The given
+     * settings may have changed since the edits were planned.
+     */
     private ClusterSettings.Builder edit(ClusterSettings.Builder settings) {
         plan.desired().resources(CLUSTER).values().forEach(wanted -> update(wanted, settings));
 

@@ -31,12 +31,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterState {
 
-    /** A topic in each broker group that hosts it, by broker group name. */
+    /**
+     * The current configuration of one topic, as a map from the name of each broker group that hosts the topic to the
+     * topic's settings there.
+     */
     record TopicState(SortedMap<String, TopicInfo> places) {
 
         /**
-         * The state of a topic that does not exist. It reports only the fixed default settings, not those that depend
-         * on the broker configuration.
+         * Stands for a topic that does not exist. Its settings are the built-in defaults; settings whose default
+         * depends on the broker's configuration are left unset.
          */
         static final TopicState ABSENT = new TopicState(new TreeMap<>());
 
@@ -58,7 +61,10 @@ final class ClusterState {
             return places.values().stream().mapToInt(TopicInfo::getQueueCount).sum();
         }
 
-        /** Returns the newest settings, to which all broker groups converge. */
+        /**
+         * Returns the topic's settings. If its broker groups disagree, returns the most recently changed settings,
+         * which the other broker groups will eventually copy.
+         */
         TopicInfo settings() {
             return exists()
                     ? DEFAULTS.toBuilder()
@@ -89,7 +95,10 @@ final class ClusterState {
                 .toList();
     }
 
-    /** Returns the lowest feature level of the broker groups. */
+    /**
+     * Returns the lowest feature level (data format version) of any broker group, which limits the features that the
+     * cluster can use.
+     */
     int featureLevel() {
         return askAll(where -> admin.describe(where).getFeatureLevelInForce()).stream()
                 .mapToInt(GroupResult::answer)
@@ -156,7 +165,7 @@ final class ClusterState {
         return groups;
     }
 
-    /** Returns the connected clients, as of the first call. */
+    /** Returns the clients that are connected to the cluster. The list is fetched on the first call and then cached. */
     List<ClientInfo> clients() {
         if (clients == null) {
             clients = askAll(where -> admin.at(where).connectedClients("")).stream()

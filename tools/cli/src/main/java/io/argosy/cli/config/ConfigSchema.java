@@ -35,13 +35,16 @@ import java.util.stream.Stream;
  */
 final class ConfigSchema {
 
-    /** The {@code kind} of an export in JSON. */
+    /** The value of the {@code kind} field in the JSON output of {@code argosy export}. */
     static final String KIND = "ClusterConfig";
 
-    /** A user within the cluster-wide settings, which also hold the user's permissions. */
+    /**
+     * One user, paired with the cluster-wide settings that contain the user. The settings are needed because
+     * permissions are stored there, not in the user.
+     */
     record UserEntry(ClusterSettings.Builder settings, User.Builder user) {}
 
-    /** An isolated namespace within the cluster-wide settings. */
+    /** The name of a namespace, paired with the cluster-wide settings in which the namespace is stored. */
     record NamespaceEntry(ClusterSettings.Builder settings, String name) {}
 
     static final Setting<ClusterSettings.Builder, ClusterSettings.Builder, AccessMode> ACCESS = Setting.of(
@@ -51,7 +54,10 @@ final class ConfigSchema {
             (settings, mode) -> settings.setAccess(mode)
                     .setSignaturesEnd(settings.getSignaturesEnd() || mode != AccessMode.ACCESS_MODE_OFF));
 
-    /** The only section without resource names: its settings are directly below its key. */
+    /**
+     * The {@code cluster} section of a configuration file. Other sections list named resources, such as topics, but
+     * this section contains its settings directly.
+     */
     static final Section<ClusterSettings.Builder, ClusterSettings.Builder> CLUSTER = new Section<>(
             "cluster",
             "cluster",
@@ -74,8 +80,8 @@ final class ConfigSchema {
             AlterTopicRequest.Builder::setQueueCount);
 
     /**
-     * The broker groups that host a topic. The setter does nothing, because {@link TopicPlanner} changes this with
-     * separate requests.
+     * The topic setting that lists the broker groups that host the topic. Its setter does nothing, because
+     * {@link TopicPlanner} sends separate requests to add a topic to broker groups.
      */
     static final Setting<TopicState, AlterTopicRequest.Builder, List<String>> BROKER_GROUP = Setting.optional(
             "broker-group",
@@ -83,7 +89,10 @@ final class ConfigSchema {
             topic -> Optional.of(topic.hosts()).filter(hosts -> !hosts.isEmpty()),
             (request, hosts) -> {});
 
-    /** The number of broker groups that host a topic. The setter does nothing, as for {@link #BROKER_GROUP}. */
+    /**
+     * The topic setting for the number of broker groups that host the topic. Its setter does nothing, because
+     * {@link TopicPlanner} sends separate requests to add a topic to broker groups.
+     */
     static final Setting<TopicState, AlterTopicRequest.Builder, Integer> BROKER_GROUP_COUNT = Setting.optional(
             "groups",
             ValueType.count(1, Short.MAX_VALUE),
@@ -216,7 +225,7 @@ final class ConfigSchema {
                     .flatMap(Function.identity())
                     .toList());
 
-    /** All sections, in the order of an export. */
+    /** All sections of a configuration file, in the order in which {@code argosy export} writes them. */
     static final List<Section<?, ?>> SECTIONS = List.of(CLUSTER, NAMESPACES, TOPICS, GROUPS, USERS);
 
     static final List<String> KEYS = SECTIONS.stream().map(Section::key).toList();

@@ -92,8 +92,8 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
                 ObjectNode values = ConfigSchema.TOPICS.export(topic);
                 values.remove(ConfigSchema.BROKER_GROUP_COUNT.name());
                 if (cluster.brokerGroups().size() == 1) {
-                    // Omit the name of the only broker group, so that the file also applies to a cluster that names it
-                    // differently.
+                    // The cluster has only one broker group, so leave its name out of the exported topic. The file can
+                    // then be applied to a cluster whose broker group has another name.
                     values.remove(ConfigSchema.BROKER_GROUP.name());
                 }
                 topics.set(name, values);

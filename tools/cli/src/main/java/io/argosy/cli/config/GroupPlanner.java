@@ -53,7 +53,8 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             if (!e.isMissing()) {
                 throw e;
             }
-            // A consumer group with only broadcasting consumers appears in listings without being stored. Create it.
+            // The consumer group was listed, but cannot be altered because it is not stored. That happens if all its
+            // consumers use broadcast mode, in which each receives every message. Create the consumer group instead.
             runner.apply(new ConfigureGroup(request.toBuilder().setCreate(true).build()), List.of());
         }
     }

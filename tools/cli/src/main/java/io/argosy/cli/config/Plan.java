@@ -23,7 +23,10 @@ final class Plan {
     /** Changes that succeed or fail together, and the code that makes them. */
     record Step(List<Change> changes, Runnable action) {}
 
-    /** An unlisted resource that {@code --prune} does not remove. */
+    /**
+     * A resource, such as a topic, that is missing from the configuration files but that {@code --prune} does not
+     * delete, with the reason for keeping it.
+     */
     record Kept(Section<?, ?> section, String name, String reason) {}
 
     /**
@@ -34,7 +37,10 @@ final class Plan {
      */
     record Options(boolean prune, boolean checkOnly, boolean force) {}
 
-    /** From this level on, deletions can be undone, and all settings without a level of their own exist. */
+    /**
+     * The lowest feature level (data format version) that {@code argosy apply} accepts. At this level, deletions can be
+     * undone. Every setting exists at this level, unless the setting declares a higher one.
+     */
     private static final int FEATURE_LEVEL_MIN = Feature.UNDO.level();
 
     private final DesiredConfig desired;
@@ -71,12 +77,18 @@ final class Plan {
         return options;
     }
 
-    /** Returns the user who runs the command; an empty string for the holder of the cluster secret. */
+    /**
+     * Returns the name of the user who runs the command, or an empty string if the command authenticates with the
+     * cluster secret.
+     */
     String callerName() {
         return caller.getUser();
     }
 
-    /** Returns the steps in execution order. Topics and consumer groups are deleted last, so a failure keeps them. */
+    /**
+     * Returns the planned steps in execution order. Deletions of topics and consumer groups come last, so that none is
+     * deleted if an earlier step fails.
+     */
     List<Step> steps() {
         return Stream.concat(updates.stream(), deletions.stream()).toList();
     }
@@ -85,7 +97,10 @@ final class Plan {
         return kept;
     }
 
-    /** Returns how many resources of the files' sections are unlisted, if {@code --prune} was not given. */
+    /**
+     * Returns how many resources exist in the cluster but are missing from the configuration files. They are counted
+     * only if {@code --prune} was not given, and only for sections, such as topics, that the files contain.
+     */
     int unlisted() {
         return unlisted;
     }
@@ -108,7 +123,8 @@ final class Plan {
     }
 
     /**
-     * Describes the change to a listed resource, and validates the feature level of its settings.
+     * Builds the change that makes one resource, such as a topic, match the configuration files. Also checks that the
+     * cluster's feature level supports the changed settings.
      *
      * @param current the state of the resource, or its defaults if it does not exist
      * @param changed the values that differ from {@code current}
@@ -137,8 +153,9 @@ final class Plan {
     }
 
     /**
-     * Returns the existing resources that {@code --prune} removes: those that are unlisted in a section of the files
-     * and not in use. Without {@code --prune}, only counts the unlisted resources.
+     * Returns the existing resources that {@code --prune} deletes: those that the configuration files do not list and
+     * that are not in use. Nothing is deleted if the files lack the whole section, such as topics. Without
+     * {@code --prune}, only counts the unlisted resources.
      */
     List<String> toPrune(Section<?, ?> section, Collection<String> existing, UsageCheck usage) {
         List<String> removed = new ArrayList<>();
@@ -156,7 +173,10 @@ final class Plan {
         return removed;
     }
 
-    /** Decides whether an unlisted resource is in use. */
+    /**
+     * Decides whether {@code --prune} must keep a resource that the configuration files do not list, because the
+     * resource is still in use.
+     */
     @FunctionalInterface
     interface UsageCheck {
 
@@ -164,7 +184,10 @@ final class Plan {
         Optional<String> reasonToKeep(String name);
     }
 
-    /** Returns a sentence that names a connected client that matches, or empty if there is none. */
+    /**
+     * Finds a connected client that uses a resource, according to the predicate. Returns a message that names this
+     * client, or empty if there is none.
+     */
     Optional<String> usedBy(Predicate<ClientInfo> uses) {
         return cluster.clients().stream()
                 .filter(uses)

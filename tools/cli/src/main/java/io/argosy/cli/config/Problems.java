@@ -22,7 +22,7 @@ final class Problems {
         this.exitCode = exitCode;
     }
 
-    /** Records an error. Throws once there are too many errors to read. */
+    /** Records a validation error. When the maximum number of errors is reached, stops the validation by throwing. */
     void add(String problem) {
         String shortened = problem.length() > CHARS_MAX ? problem.substring(0, CHARS_MAX) + "..." : problem;
         lines.add(INVISIBLE

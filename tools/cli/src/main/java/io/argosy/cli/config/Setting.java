@@ -37,7 +37,7 @@ record Setting<S, B, V>(
         return new Setting<>(setting.name, setting.type, setting.getter, setting.setter, feature.level());
     }
 
-    /** Returns the current value as an export writes it. */
+    /** Returns this setting's current value in the form that {@code argosy export} prints. */
     Optional<JsonNode> export(S state) {
         return getter.apply(state).map(type.formatter());
     }
@@ -51,7 +51,7 @@ record Setting<S, B, V>(
         return new Value<>(this, type.parser().apply(items), location);
     }
 
-    /** The value that a file gives to a setting. */
+    /** The value that a configuration file specifies for a setting, with its location in the file. */
     record Value<S, B, V>(Setting<S, B, V> setting, V value, String location) {
 
         boolean differsFrom(S state) {

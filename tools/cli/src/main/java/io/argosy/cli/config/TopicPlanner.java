@@ -46,7 +46,10 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         }
     }
 
-    /** Brokers list only some of a client's topics, so a client with a truncated list may use any topic. */
+    /**
+     * Returns why {@code --prune} must not delete the topic, or empty if no connected client uses it. Brokers report
+     * only a limited number of topics per client, so a client that exceeds this number is assumed to use every topic.
+     */
     private Optional<String> reasonToKeep(String topic) {
         return plan.usedBy(client -> client.getTopicsList().contains(topic))
                 .or(() -> cluster.clients().stream()
@@ -74,7 +77,10 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 });
     }
 
-    /** Returns the broker groups that will host the topic: those that the file names, or else the usual choice. */
+    /**
+     * Returns the broker groups that will host the topic. If the configuration file names none, these are the topic's
+     * current broker groups, plus automatically chosen ones up to the configured count.
+     */
     private List<String> hosts(Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current) {
         Optional<List<String>> named = wanted.get(BROKER_GROUP).map(Setting.Value::value);
         if (named.isPresent()) {
@@ -147,7 +153,10 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         return hosts.stream().filter(name -> !current.hosts().contains(name)).toList();
     }
 
-    /** Places the topic in its broker groups, and then changes the settings that still differ. */
+    /**
+     * Creates the topic in those of the given broker groups that lack it. Then changes the topic's settings that still
+     * differ from the configuration file.
+     */
     private void update(Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState before, List<String> hosts) {
         TopicState current = before;
         if (!added(before, hosts).isEmpty()) {
@@ -185,7 +194,8 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             return;
         }
         List<String> added = added(current, hosts);
-        // The later change of the settings distributes the queues that this division leaves over.
+        // Compute the number of queues for each added broker group, rounding down. Any remaining queues are added
+        // afterwards, when the topic's settings are updated.
         OptionalInt share = queues == 0
                 ? OptionalInt.empty()
                 : OptionalInt.of(Math.min(queues / hosts.size(), (queues - current.queues()) / added.size()));

@@ -44,7 +44,10 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
             },
             BooleanNode::valueOf);
 
-    /** Milliseconds since 1970. The time zone is required, so that the file means the same on every machine. */
+    /**
+     * The type of a timestamp setting, stored as epoch milliseconds. The text must include a time zone, so that a
+     * configuration file means the same on every machine.
+     */
     static final ValueType<Long> TIME = scalar(
             ValueType::parseTime,
             millis -> TextNode.valueOf(Instant.ofEpochMilli(millis).toString()));
@@ -98,7 +101,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 value -> value == 0 ? TextNode.valueOf("none") : LongNode.valueOf(value));
     }
 
-    /** A duration in milliseconds. */
+    /** Returns the type of a duration setting with the given bounds, stored in milliseconds. */
     static ValueType<Long> duration(Duration min, Duration max) {
         return scalar(text -> parseDuration(text, min, max, ""), millis -> TextNode.valueOf(formatDuration(millis)));
     }
@@ -134,7 +137,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                                 values.stream().map(ValueType::formatDuration).toList()));
     }
 
-    /** One of several words, in any letter case. */
+    /** Returns the type of a setting whose value is one of the map's keys, in any letter case. */
     static <V> ValueType<V> choice(Map<String, V> byWord) {
         Map<String, V> sorted = new TreeMap<>(byWord);
         return scalar(
@@ -152,7 +155,10 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                         .orElse("unknown")));
     }
 
-    /** One of the given protobuf constants, written without the prefix: {@code WHEN_FULL_REFUSE} is {@code refuse}. */
+    /**
+     * Returns the type of a setting whose value is a protobuf enum constant. A configuration file omits the constant's
+     * prefix, for example {@code refuse} for {@code WHEN_FULL_REFUSE}.
+     */
     static <E extends Enum<E>> ValueType<E> choice(Class<E> type, String prefix) {
         Map<String, E> byWord = new TreeMap<>();
         for (E value : type.getEnumConstants()) {

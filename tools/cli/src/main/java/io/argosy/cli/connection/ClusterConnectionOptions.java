@@ -88,7 +88,10 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     private String namespace = "";
 
-    /** Whether {@link #connecting} has already scheduled its probe, which tells the user why connecting is slow. */
+    /**
+     * Whether {@link #connecting} has already scheduled a check of the cluster's reachability. That check tells the
+     * user why connecting is slow.
+     */
     private boolean watched;
 
     /** The options of a command; empty if the command does not contact a cluster. */

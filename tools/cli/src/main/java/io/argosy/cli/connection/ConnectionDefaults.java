@@ -16,8 +16,8 @@ import picocli.CommandLine.Model.OptionSpec;
 public final class ConnectionDefaults implements ConnectionOptionDefaults {
 
     /**
-     * Maps each option of a connection profile to the options that disable it if the user gives them explicitly. For
-     * example, with {@code --user}, the profile's {@code secret-file} and {@code user-secret-file} are ignored.
+     * Maps each option of a saved connection profile to the command-line options that cause it to be ignored. For
+     * example, {@code --user} causes the profile's {@code secret-file} and {@code user-secret-file} to be ignored.
      * Otherwise the command would log in with the cluster secret or with another user's secret.
      */
     private static final Map<String, List<String>> SUPPRESSED_BY = Map.of(

@@ -172,8 +172,8 @@ public final class ProfileStore {
     }
 
     /**
-     * Saves the profile of a newly started local cluster. Also makes it the default profile, unless commands currently
-     * reach another cluster by default.
+     * Saves the connection profile of a newly started local cluster, and normally makes it the default profile. The
+     * default is left unchanged if commands already reach another cluster by default.
      *
      * @param wanted the profile; its name gets a numeric suffix if that name is already in use
      * @param defaultIsTaken whether a cluster is listening at the address that commands use without a profile

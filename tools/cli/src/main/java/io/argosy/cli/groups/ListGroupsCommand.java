@@ -100,8 +100,8 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
     private boolean deleted;
 
     /**
-     * Each consumer group's statistics from the previous query. Consumption and arrival rates are computed from the
-     * difference to them.
+     * Each consumer group's statistics from the previous query. Comparing them with the current statistics gives the
+     * rates at which messages arrive and are consumed.
      */
     private Map<GroupKey, GroupStatsSample> before = Map.of();
 

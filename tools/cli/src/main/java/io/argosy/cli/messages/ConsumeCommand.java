@@ -52,7 +52,10 @@ import picocli.CommandLine.Parameters;
         })
 public final class ConsumeCommand extends ClusterClientCommand implements Callable<Integer> {
 
-    /** If asking whether the consumer group is paused takes longer than this, the command does not ask again. */
+    /**
+     * When idle, the command asks the brokers whether the consumer group is paused. If one such request takes longer
+     * than this, the command stops asking.
+     */
     private static final long PAUSE_ANSWER_NANOS = Duration.ofSeconds(3).toNanos();
 
     /**
@@ -341,9 +344,9 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     }
 
     /**
-     * Returns the timeout of a single request, which is normally {@code --timeout}. If neither {@code --idle} nor
-     * {@code --until-end} is given, {@code --timeout} instead means how long to wait for new messages. That may be too
-     * short for a request, so the default request timeout is used then.
+     * Returns the timeout of a single request, which is normally {@code --timeout}. That option has a second meaning if
+     * neither {@code --idle} nor {@code --until-end} is given: how long to wait for new messages before exiting. Such a
+     * value may be too short for a request, so the default request timeout is returned instead.
      */
     private Duration requestTimeout() {
         boolean timeoutIsIdle = idle == null && !untilEnd;

@@ -236,7 +236,8 @@ interface LineToMessageParser {
                 return false;
             }
             CsvRowParser all = new CsvRowParser(separator.get(), CsvRowParser.NO_REST).add(row);
-            // The row is still open if a surplus cell is quoted and continues on the next line. That cell counts too.
+            // Check whether the CSV row has more cells than the template has fields. If a quoted cell continues on the
+            // next line (isOpen), that unfinished cell counts too.
             boolean hasMore = all.isOpen()
                     ? all.ended().size() >= fields.size()
                     : all.problem().isEmpty() && all.ended().size() > fields.size();

@@ -51,8 +51,9 @@ public final class MessageCommand extends ParentCommand {
     static final class Get extends ClusterClientCommand implements Runnable {
 
         /**
-         * Ranks the stored copies of one message to choose which to show. The copy in a regular queue is best, then a
-         * copy that awaits its delivery time or commit, and last a dead-letter copy.
+         * A message can be stored several times under one ID, and this order selects the copy to show. A copy in a
+         * regular queue comes first. Next is a copy that awaits its delivery time or its transaction's commit. A copy
+         * in a dead-letter queue comes last.
          */
         private static final Comparator<DisplayMessage> BEST = Comparator.comparing(DisplayMessage::isDeadLetter)
                 .thenComparing(message -> !message.isInQueue())
@@ -222,7 +223,8 @@ public final class MessageCommand extends ParentCommand {
                 }
                 return each.exitCode();
             }
-            // The count of bytes searched is 0 for ordinary users, from whom the broker withholds it.
+            // Say how much of the log was searched, if known. The broker hides this number from ordinary users by
+            // reporting 0.
             String read = result.readBytes() == 0
                     ? ""
                     : TextFormatting.format(" after %,d MiB of the log", result.readBytes() >> 20);

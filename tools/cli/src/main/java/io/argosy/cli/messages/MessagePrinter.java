@@ -40,8 +40,8 @@ final class MessagePrinter {
         if (firstBrokerGroup.isEmpty()) {
             firstBrokerGroup = message.brokerGroup();
         }
-        // Start printing broker group names once a second one appears, because the topic may be extended while it is
-        // being read.
+        // Once messages have come from two different broker groups, prefix each queue number with its broker group's
+        // name. A topic can gain a broker group while it is being read.
         namesBrokerGroups |= !firstBrokerGroup.equals(message.brokerGroup());
         return (namesBrokerGroups ? message.brokerGroup() + ":" : "") + message.queueId() + "/"
                 + message.offset().orElse(-1L) + "  " + body + System.lineSeparator();

@@ -29,15 +29,22 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Writes one support bundle. A part that cannot be collected is listed in {@code README.txt} and does not stop the
- * others, because a bundle is needed most when the cluster is unhealthy.
+ * Writes a support bundle, which is a ZIP file with a cluster's diagnostic data. If some data cannot be collected, the
+ * bundle's {@code README.txt} says so and the rest is still written. A bundle is needed most when the cluster is
+ * unhealthy.
  */
 final class SupportBundleWriter {
 
-    /** The size limit of each file about the whole cluster. Replicas limit their own files. */
+    /**
+     * The size limit of each cluster-wide file in the support bundle, such as the cluster status. Files that come from
+     * a replica are limited by that replica.
+     */
     private static final int FILE_CHARS_MAX = 4 << 20;
 
-    /** The paths that may be written. No part starts with a dot, so that unpacking stays within the target directory. */
+    /**
+     * Matches the file paths that are allowed in the ZIP file. No path segment may start with a dot, so that unpacking
+     * cannot escape the target directory.
+     */
     private static final Pattern SAFE_PATH = Pattern.compile("[\\w-][\\w.-]*(/[\\w-][\\w.-]*){0,8}");
 
     private final ZipOutputStream zip;
@@ -71,9 +78,9 @@ final class SupportBundleWriter {
                                 .sum()) {
             throw rejections.get(0);
         }
-        // The CLI does not know the users' secrets and cannot redact them, so these files must hold no free text. The
-        // consumer group health checks are therefore skipped: they quote operators' notes and consumers' errors, which
-        // may contain a message.
+        // The cluster-wide files added below must contain no free text, because the CLI does not know the users'
+        // secrets and so cannot redact them. The status therefore omits the consumer group health checks. Those quote
+        // operators' notes and consumers' error texts, which may contain message content.
         addPart(
                 "status.json",
                 each -> new DescribeCluster(false)
@@ -107,7 +114,10 @@ final class SupportBundleWriter {
         }
     }
 
-    /** Adds a file about the cluster. Warnings of the query, such as a skipped broker group, count as missing parts. */
+    /**
+     * Runs a query on the cluster, and adds its output to the support bundle as a file. Each warning from the query,
+     * such as an unreachable broker group, is recorded as data that the bundle lacks.
+     */
     private void addPart(String name, Function<BrokerGroupFanOut, String> query) throws IOException {
         try {
             String text = query.apply(new BrokerGroupFanOut(warning -> missing.add(name + ": " + warning)));

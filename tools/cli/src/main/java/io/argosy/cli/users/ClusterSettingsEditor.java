@@ -256,8 +256,8 @@ public final class ClusterSettingsEditor {
     /** Applies the edit, and waits briefly until all replicas have the new settings. */
     public ClusterSettings change(SettingsEdit edit) {
         long startNanos = System.nanoTime();
-        // Remembers the settings that each attempt read, and the edited settings that it sent. A retry may read back
-        // settings that an earlier attempt sent. That attempt then succeeded, and only its response was lost.
+        // Maps the settings that each attempt read to the edited settings that the attempt sent. If a retry reads
+        // settings that are a value in this map, an earlier attempt succeeded and only its response was lost.
         Map<ClusterSettings, ClusterSettings> sent = new HashMap<>();
         Set<ByteString> sealed = new HashSet<>();
         Optional<CommandFailure> failure = Optional.empty();
@@ -265,7 +265,7 @@ public final class ClusterSettingsEditor {
             List<BrokerGroupCopy> parts = parts();
             Optional<SettingsTable> table = newest(parts);
             if (table.isEmpty() && !unavailable.isEmpty()) {
-                throw unavailable.get(0); // The unreachable broker group may have settings.
+                throw unavailable.get(0); // No settings were found, but an unreachable broker group may have them.
             }
             ClusterSettings before = content(table);
             boolean again = !sent.isEmpty();
@@ -273,7 +273,7 @@ public final class ClusterSettingsEditor {
                     ? before
                     : sent.computeIfAbsent(before, state -> edited(state, edit, sealed));
             if (next.equals(before)) {
-                if (again) { // An earlier attempt has applied the change.
+                if (again) { // This is a retry, so an earlier attempt has applied the change.
                     table.map(SettingsTable::getStamp).ifPresent(this::awaitCopies);
                 }
                 return before;
@@ -397,9 +397,10 @@ public final class ClusterSettingsEditor {
     }
 
     /**
-     * Commits settings that name a new home, which is the broker group that handles all settings changes. They are
-     * written to the current home if it has a leader, and otherwise directly to the new home. Their version has a
-     * higher epoch, so they replace the copies in all other broker groups.
+     * Makes {@code next} the home, which is the broker group that handles all changes to the cluster-wide settings.
+     * This is done by writing settings that name the new home. They go to the current home if it has a leader, and
+     * otherwise directly to the new home. Their version has a higher epoch, so they replace the copies in all other
+     * broker groups.
      */
     private boolean handOver(Group home, Group next, SettingsTable moved, OptionalLong changed) {
         try {

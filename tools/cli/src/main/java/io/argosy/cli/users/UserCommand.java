@@ -240,7 +240,8 @@ public final class UserCommand extends ParentCommand {
         /**
          * The table row of one user.
          *
-         * @param older the milliseconds since a client last used the older of two secrets
+         * @param older for a user who has two secrets during a rotation, the milliseconds since a client last
+         *     authenticated with the older secret
          */
         private record Row(User user, long rights, int addresses, Optional<Long> older) {
 

@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Changes the continuous backup of the selected broker groups. Every action can be repeated for the broker groups that
- * a first attempt missed.
+ * Changes the continuous backup of the selected broker groups, for example by enabling or disabling it. If the change
+ * reaches only some of the broker groups, it can safely be run again.
  *
- * @param window how far back the backup must be restorable; empty keeps the current window
+ * @param window how far back in time a restore must be possible; empty keeps the current value
  */
 public record ChangeBackup(Action action, Optional<Duration> window) implements ClusterChange {
 

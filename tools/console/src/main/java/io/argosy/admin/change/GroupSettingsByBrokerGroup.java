@@ -54,9 +54,9 @@ public final class GroupSettingsByBrokerGroup {
     }
 
     /**
-     * Builds the request that changes the consumer group's settings in one broker group. If the consumer group is
-     * missing there, the request creates it in two cases: it exists in another broker group, or the change itself is a
-     * creation.
+     * Builds the request that changes a consumer group's settings in one broker group. If that broker group lacks the
+     * consumer group, the request may also create the consumer group. It does so if the change is a creation, or if
+     * another broker group has the consumer group.
      */
     ConfigureGroupRequest request(Group where, ConfigureGroupRequest change, long nowMillis) {
         List<ConfigureGroupRequest> all =

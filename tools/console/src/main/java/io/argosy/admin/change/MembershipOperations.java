@@ -45,9 +45,8 @@ public final class MembershipOperations {
     private static final List<String> TRANSIENT =
             List.of("TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY", "NOT_HEARD_YET");
     /**
-     * The rejection reasons that the leader may give when asked to remove a replica that is not a member.
-     * UNKNOWN_REPLICA is the direct answer. The other named reasons come from checks that run before the leader looks
-     * up the replica.
+     * The reasons that the leader may give for rejecting a replica's removal when that replica is not a member. Besides
+     * UNKNOWN_REPLICA, the list has the reasons from checks that the leader runs before it looks up the replica.
      */
     private static final List<String> MAY_HIDE_UNKNOWN =
             List.of("", "UNKNOWN_REPLICA", "TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY");
@@ -305,7 +304,8 @@ public final class MembershipOperations {
         try {
             insistence.run(admin, group);
         } catch (CommandFailure e) {
-            // Succeed if the target is already the leader, so that a script that retries until success terminates.
+            // Treat the rejection "the target is already the leader" as success. Otherwise a script that retries the
+            // leadership transfer until it succeeds would never end.
             if (!insistence.reason.equals(asked.done())) {
                 throw e;
             }

@@ -143,8 +143,8 @@ public record RedriveDeadLetters(
     private long redrive(AdminClient admin, Group at, List<DeadLetter> letters) {
         int batchSize = Math.min(BrokerGroupAdmin.REDRIVE_BATCH_MAX, rate == null ? Integer.MAX_VALUE : rate);
         long startNanos = System.nanoTime();
-        // Also send the filter and batch size, because older brokers ignore the explicit list of messages and select
-        // them by these fields.
+        // Each request lists the dead letters to send back to their topics. Older brokers ignore that list and select
+        // the messages themselves, so also include the filter and the batch size.
         RedriveRequest template = RedriveRequest.newBuilder()
                 .setGroup(group)
                 .setTags(tags)

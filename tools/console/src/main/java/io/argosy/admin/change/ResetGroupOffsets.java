@@ -83,7 +83,8 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
         String group = request.getGroup();
         List<Group> places = each.groupsWith(admin, request.getTopic());
         if (request.hasQueueId() || request.hasOffset()) {
-            // Queue numbers and offsets are unique only within a broker group.
+            // A queue number or offset is meaningful only within one broker group. So all broker groups must have
+            // responded, and exactly one of them may host the topic.
             each.requireAll("may have the queue");
             return List.of(AdminClient.requireSingle(places));
         }

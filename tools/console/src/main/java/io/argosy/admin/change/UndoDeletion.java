@@ -122,8 +122,9 @@ public record UndoDeletion(
             each.requireAll("so nothing was restored");
         }
         List<GroupResult<RestoreResult>> back = each.change(admin, places, where -> ask.apply(where, false));
-        // With --replace, a topic or consumer group of the same name must also be deleted in the broker groups that had
-        // nothing to restore. Do that only after the restore, or clients would auto-create it again.
+        // With --replace, the restored topic or consumer group takes the place of an existing one with the same name.
+        // The existing one must also be deleted in broker groups where nothing was restored. Delete it only after the
+        // restore, or clients would auto-create it again.
         List<Group> elsewhere =
                 groups.stream().filter(group -> !parts.containsKey(group)).toList();
         if (replace && !elsewhere.isEmpty()) {
@@ -168,9 +169,9 @@ public record UndoDeletion(
     }
 
     /**
-     * Rejects running {@code undelete --replace} a second time. The first run restored an old topic or consumer group
-     * and deleted the newer one of the same name. A second run would swap them back. A repetition is assumed if the
-     * resource that has the name now is older than the one that was deleted last.
+     * Fails if {@code undelete --replace} appears to be run a second time. The first run restored an old topic or
+     * consumer group, and deleted the newer one of the same name. A second run would swap them back. It is recognized
+     * by age: the existing resource is older than the most recently deleted one.
      *
      * @param deleted all deletions of the name, newest first
      */

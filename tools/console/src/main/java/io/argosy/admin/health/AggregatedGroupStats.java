@@ -79,8 +79,9 @@ public record AggregatedGroupStats(
     public record FailureBackoff(Instant since, boolean refused) {
 
         /**
-         * Returns since when all deliveries from a topic have been failing. If several broker groups report such a
-         * period, returns the earliest. Returns empty if none does.
+         * Returns the period in which every delivery from a topic to the consumer group has been failing. If several
+         * broker groups report such a period, returns the one that began first. Returns empty if no broker group
+         * reports one.
          */
         public static Optional<FailureBackoff> of(List<TopicLag> parts) {
             return parts.stream()

@@ -11,8 +11,8 @@ public enum AlertThreshold {
     REQUEST_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
     ANSWER_MEMORY_SHARE(0.9, "ArgosyClientMemoryFull"),
     /**
-     * The alert fires if one kind of work uses more than this fraction of a broker's working memory. The broker itself
-     * limits each kind to one half.
+     * The alert fires if one category of work uses more than this fraction of a broker's working memory. It warns
+     * shortly before the broker's own limit, which is one half per category.
      */
     HELD_MEMORY_USE_SHARE(0.45, "ArgosyHeldMemoryFull"),
     HELD_MEMORY_SHARE(0.9, "ArgosyHeldMemoryFull"),

@@ -17,9 +17,14 @@ final class BackupIssues {
 
     private BackupIssues() {}
 
-    /** @param answers the statuses of the replicas of the broker group */
+    /**
+     * Returns the health issues of one broker group's continuous backup.
+     *
+     * @param answers the statuses of the replicas of the broker group
+     */
     static List<HealthIssue> of(String group, List<DescribeReplicaResponse> answers) {
-        // Prefer the leader's status, which is the most complete. A follower's still shows gaps and hand-overs.
+        // Use the backup status that the leader reports, because it is the most complete. Without a leader, use a
+        // follower's status, which still shows gaps in the backup and a planned switch to a standby cluster.
         return answers.stream()
                 .max(Comparator.comparingLong(DescribeReplicaResponse::getTerm)
                         .thenComparing(own -> own.getLeaderId() == own.getReplicaId())

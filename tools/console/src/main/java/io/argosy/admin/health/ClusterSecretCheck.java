@@ -51,8 +51,8 @@ public final class ClusterSecretCheck {
     }
 
     static boolean rejects(NameServerInfo server) {
-        // A name server's detail text starts with the gRPC status code of the replica's failed attempt to register with
-        // it.
+        // Detect that this name server rejected a replica's cluster secret. When a replica fails to register with a
+        // name server, the detail text starts with the gRPC status code of that failure.
         return server.getState().equals("UNREACHABLE")
                 && server.getDetail().startsWith("UNAUTHENTICATED")
                 && PeerCertificateError.problem(server.getDetail()).isEmpty();

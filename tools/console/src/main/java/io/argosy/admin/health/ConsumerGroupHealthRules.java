@@ -119,8 +119,9 @@ public final class ConsumerGroupHealthRules {
     }
 
     /**
-     * Returns the items about retried messages from the consumer group's description. Leaves out topics in which every
-     * delivery fails, because each of those is reported as a single issue.
+     * Extracts a list about messages that are being retried from the consumer group's description; {@code list} selects
+     * which list. Leaves out the topics in which every delivery fails, because such a topic gets one health issue of
+     * its own.
      */
     private <T> Stream<T> retrying(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
         return described(list).filter(each -> !seen.allFail().containsKey(topic.apply(each)));
@@ -376,8 +377,8 @@ public final class ConsumerGroupHealthRules {
     }
 
     /**
-     * Builds the issue for a message filter that only offline consumers use. Used when the topic's backlog is known,
-     * but not how many of those messages match the filter.
+     * Builds the health issue for messages that are waiting because only offline consumers have a filter that matches
+     * them. Used when the topic's total backlog is known, but not how much of it matches that filter.
      */
     private HealthIssue absent(String topic, long messages) {
         return issue(

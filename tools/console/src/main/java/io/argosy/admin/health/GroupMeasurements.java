@@ -160,8 +160,9 @@ public record GroupMeasurements(
             return 0;
         }
         AggregatedGroupStats.Backlog wanted = seen.wanted();
-        // Detect an old message that keeps failing while newer ones are consumed. Estimate how many messages have
-        // arrived since the oldest unread one. If the lag is less than half of that, consumers have passed it.
+        // Detect whether the oldest unread message is merely stuck in retries while consumers have moved on to newer
+        // messages. Its age times the arrival rate estimates how many messages came after it. If the lag is below half
+        // of that estimate, most of those have been consumed.
         boolean isPassed = !seen.failing().isEmpty() && wanted.lag() < wanted.seconds() * arriving.getAsDouble() / 2;
         if (isPassed || (wanted.lag() > 0 && taking.getAsDouble() == 0)) {
             return 1;

@@ -72,8 +72,8 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
     }
 
     /**
-     * Returns whether the replica is really down, as opposed to unreachable only from this machine. The leader must
-     * have lost contact with it too, or the name server if there is no leader.
+     * Returns whether the replica is really down, and not just unreachable from this machine. That requires that its
+     * leader has lost contact with it too. If there is no leader, the name server must have lost contact instead.
      */
     boolean isDown(List<ObservedReplica> all) {
         return own.isEmpty()
@@ -107,7 +107,8 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
 
     public String role(List<ObservedReplica> all) {
         if (own.isPresent()) {
-            // A new replica that is still replaying the log does not know yet that it is a learner.
+            // Use the leader's status to see if this replica is a learner (non-voting member). A new replica that is
+            // still replaying the log does not know that itself yet.
             return leaderOf(group, all).flatMap(this::learner).isPresent()
                     ? "LEARNER"
                     : own.get().getRole();

@@ -95,8 +95,9 @@ public record BrokerGroupDrainStatus(
             about.setKind(Left.Kind.UNREAD).setCount(topic.getMessages());
             for (String reader : readers.getOrDefault(topic.getName(), Set.of())) {
                 if (topic.getMessages() > 0 && !topic.getReadersList().contains(reader)) {
-                    // This consumer group reads the topic in another broker group, so it also needs the messages in the
-                    // draining one. Report them as its unread messages, not as messages that nobody reads.
+                    // This consumer group reads the topic in another broker group, but has not read it in the broker
+                    // group that is being drained. It still needs the messages stored there. So replace the report
+                    // "nobody reads these messages" with "this consumer group has not read them".
                     items.remove(about.clearGroup().build());
                     items.add(about.setGroup(reader).build());
                 }

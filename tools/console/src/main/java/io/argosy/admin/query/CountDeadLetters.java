@@ -104,9 +104,9 @@ public record CountDeadLetters(String group)
             return new DeadLetterCounts(
                     group(topic), where.name(), all, Optional.of(all), Optional.of(RepeatedFailures.NONE));
         }
-        // Redrives are tracked as the offsets of an internal consumer group, so its lag is the number of messages not
-        // yet redriven. The lag is read later than the total, so cap it at the total. If the dead-letter topic was
-        // re-created, nothing in it has been redriven.
+        // Compute how many dead letters have not been sent back to their topics (redriven) yet. An internal consumer
+        // group tracks the redrive progress, so this number is that group's lag. Cap the lag at the dead-letter count,
+        // which was read earlier. If the dead-letter topic was re-created, nothing in it has been redriven.
         Optional<Long> waiting = redriven.get()
                 .figures()
                 .map(back -> back.getTopicsList().contains(topic.name()) ? Math.min(all, back.getLag()) : all);

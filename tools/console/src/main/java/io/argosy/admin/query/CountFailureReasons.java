@@ -126,8 +126,9 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
                     new Origin(cause.topic, letter.messageId()),
                     new CauseCount(cause, failure, 1, letter.storedAt(), letter.storedAt()));
             if (before != null && !letter.properties().containsKey(DeadLetterProperties.REDRIVES)) {
-                // A second dead letter with the same ID usually comes from a redrive, and then the message counts once.
-                // This one was not redriven, so the message was really sent or consumed twice. Count both.
+                // Two dead letters have the same message ID. Normally the message was sent back to its topic (redriven)
+                // and failed again, and it is counted once. Here the later dead letter was never redriven, so the
+                // message was really sent or consumed twice. Count both.
                 counted.accept(before);
             }
             return true;

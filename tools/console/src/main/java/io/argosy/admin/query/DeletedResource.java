@@ -91,8 +91,9 @@ public record DeletedResource(DeletedInfo info, Group where) {
     }
 
     /**
-     * Returns this deletion, together with those that the same delete command made in other broker groups. Deletions
-     * share no ID, so they are matched by time. Two deletions match if each is the closest in time to the other.
+     * Returns this deletion of a topic or consumer group, plus the deletions that the same command made in other broker
+     * groups. Those deletions have no common ID, so they are matched by time: two match if each is the other's closest
+     * in time.
      *
      * @param all all deletions with this name
      */

@@ -22,9 +22,10 @@ import java.util.Optional;
 public record DescribeBackup() implements ClusterQuery.Admin<ListResult<DescribeBackup.Row>> {
 
     /**
-     * The backup of one broker group.
+     * The backup status of one broker group.
      *
-     * @param fromLeader whether the leader reported it; only the leader knows the lag and the errors of the store
+     * @param fromLeader whether the status came from the leader. Only the leader knows how far the backup lags, and
+     *     whether writing to the object store fails
      */
     public record Row(String brokerGroup, BackupInfo backup, boolean fromLeader) {
 
@@ -40,7 +41,9 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             return fromLeader && archiving ? Optional.of(Duration.ofMillis(backup.getLagMillis())) : Optional.empty();
         }
 
-        /** Returns a sentence for each problem and each gap. */
+        /**
+         * Returns one line of text for each problem of the backup, and for each period that is missing from the backup.
+         */
         public List<String> details() {
             List<String> lines = new ArrayList<>();
             if (!backup.getProblem().isEmpty()) {

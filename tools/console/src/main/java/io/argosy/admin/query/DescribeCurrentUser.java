@@ -55,7 +55,7 @@ public record DescribeCurrentUser() implements ClusterQuery.Admin<DescribeCurren
                 if (e.isUnsupported()) {
                     answers.add(UNGUARDED);
                 }
-                failure = e; // Thrown if no broker group responds.
+                failure = e; // Remember the error, to throw it later if no broker group responds.
             }
         }
         CommandFailure last = failure;

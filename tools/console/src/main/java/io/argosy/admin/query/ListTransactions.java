@@ -44,7 +44,7 @@ public record ListTransactions(boolean parked, int count)
 
     private static String next(long millis) {
         if (millis == 1) {
-            return "awaiting producer"; // The check is due, and no producer of the topic has received it.
+            return "awaiting producer"; // The transaction status check is due, but no producer has received it.
         }
         return millis == 0 ? "never" : "in " + Durations.format(Duration.ofSeconds(1 + millis / 1000));
     }

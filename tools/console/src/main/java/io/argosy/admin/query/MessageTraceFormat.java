@@ -91,8 +91,8 @@ public final class MessageTraceFormat {
     public static String sentence(LifeEvent event) {
         String group = event.getGroup();
         String until = until(event.getUntilMillis());
-        // Always say that the message is replicated, even if the commit time is unknown, because all events come from
-        // the committed Raft log.
+        // Every event in a message's history comes from the committed Raft log. So the text can always say "replicated
+        // to a majority", even if the commit time is unknown.
         String safe = "; replicated to a majority"
                 + (event.hasCommittedMillis() ? " by " + time(event.getCommittedMillis()) : "");
         return switch (event.getWhat()) {
