@@ -39,6 +39,9 @@ class SnapshotTest {
         replicas.commit(name);
         replicas.fill(name, count);
         trim(replicas);
+        // The status shows the trim before the Raft core learns of it, and until then the leader can still send the
+        // trimmed entries from memory. The log writer reports the trim to the core before it reports this write.
+        replicas.commit(name + " is trimmed");
     }
 
     private static void trim(Replicas replicas) {
