@@ -11,6 +11,7 @@ import static io.argosy.proto.v1.RestoreState.RESTORE_STATE_WAITING;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.Sleeper;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.cli.backup.RestoringGroup.Replica;
@@ -61,7 +62,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                     "RESTORED TO",
                     "restoredTo",
                     each -> Instant.ofEpochMilli(each.promotion.getEndMillis()).toString())
-            .both("LAST INDEX", "lastIndex", each -> each.promotion.getEndIndex())
+            .both("LAST INDEX", "lastIndex", each -> each.promotion.getEndIndex(), ColumnLayout.PLAIN.leftOut(1))
             .json("timeline", each -> each.promotion.getTimeline())
             .jsonIfSet("warning", each -> each.promotion.getWarning());
 

@@ -3,6 +3,7 @@ package io.argosy.cli.backup;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.OutputFields;
@@ -80,12 +81,19 @@ record RestoringGroup(String name, List<Replica> replicas) {
     static final OutputFields<Replica> FIELDS = new OutputFields<Replica>()
             .both("BROKER GROUP", "brokerGroup", Replica::group)
             .both("REPLICA", "replica", replica -> replica.response.map(DescribeReplicaResponse::getReplicaId))
-            .both("ADMIN", "admin", Replica::address)
+            .both("ADMIN", "admin", Replica::address, ColumnLayout.PLAIN.leftOut(1))
             .both("STATE", "state", Replica::state)
-            .column("PROGRESS", replica -> replica.replay().map(restore -> restore.getPercent() + " %"))
+            .column(
+                    "PROGRESS",
+                    replica -> replica.replay().map(restore -> restore.getPercent() + " %"),
+                    ColumnLayout.PLAIN.leftOut(4))
             .json("percent", replica -> replica.replay().map(RestoreInfo::getPercent))
-            .both("REPLAYED TO", "replayedTo", replica -> replica.replayedTo().map(Instant::toString))
-            .column("LAG", replica -> replica.lag().map(Durations::about))
+            .both(
+                    "REPLAYED TO",
+                    "replayedTo",
+                    replica -> replica.replayedTo().map(Instant::toString),
+                    ColumnLayout.PLAIN.leftOut(3))
+            .column("LAG", replica -> replica.lag().map(Durations::about), ColumnLayout.PLAIN.leftOut(2))
             .json("lagMillis", replica -> replica.lag().map(Duration::toMillis))
             .jsonIfSet("problem", Replica::problem);
 

@@ -2,6 +2,7 @@ package io.argosy.cli.backup;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.admin.format.TextFormatting;
@@ -41,7 +42,7 @@ record VerifiedBackup(
                             .map(period -> period.to().time().toString())
                             .orElse("-"))
             .column("STATE", row -> row.head().seal().isPresent() ? "sealed" : "open")
-            .column("TIMELINE", row -> row.head().timeline().toString());
+            .column("TIMELINE", row -> row.head().timeline().toString(), ColumnLayout.PLAIN.leftOut(1));
 
     /**
      * Formats the verification results as text. A table lists the time ranges to which each broker group can be

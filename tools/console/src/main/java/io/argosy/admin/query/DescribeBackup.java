@@ -2,6 +2,7 @@ package io.argosy.admin.query;
 
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
+import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.OutputFields;
@@ -75,12 +76,16 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             .column("LAG", row -> row.lag().map(Durations::about))
             .json("lagMillis", row -> row.lag().map(Duration::toMillis))
             .json("lagBytes", row -> row.lag().map(known -> row.backup.getLagBytes()))
-            .both("RESTORABLE FROM", "restorableFrom", row -> firstWholeSecond(row.backup.getRestorableFromMillis()))
+            .both(
+                    "RESTORABLE FROM",
+                    "restorableFrom",
+                    row -> firstWholeSecond(row.backup.getRestorableFromMillis()),
+                    ColumnLayout.PLAIN.leftOut(2))
             .json("archivedUntil", row -> time(row.backup.getArchivedMillis()))
             .json("archivedIndex", row -> row.backup.getArchivedIndex())
             .column("GAPS", row -> row.backup.getGapsCount())
             .json("gaps", row -> GAP_FIELDS.array(row.backup.getGapsList()))
-            .column("SIZE", row -> TextFormatting.size(row.backup.getSizeBytes()))
+            .column("SIZE", row -> TextFormatting.size(row.backup.getSizeBytes()), ColumnLayout.PLAIN.leftOut(1))
             .json("sizeBytes", row -> row.backup.getSizeBytes())
             .json("windowMillis", row -> row.backup.getWindowMillis())
             .jsonIfSet("url", row -> row.backup.getUrl())
