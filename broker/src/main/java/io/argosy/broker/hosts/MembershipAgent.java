@@ -197,7 +197,9 @@ public final class MembershipAgent implements AutoCloseable {
         // this replica.
         reports.put(hosts.ownSlot(), ReplicaReport.of(config.group(), raft.status()));
         History history = history(reports);
-        return new MembershipPlanner(hosts, reports, failures, history, clock.instant()).next();
+        return new MembershipPlanner(
+                        hosts, config.secretFile().toAbsolutePath(), reports, failures, history, clock.instant())
+                .next();
     }
 
     private boolean isAloneInSlot(RaftStatus status) {

@@ -6,6 +6,8 @@ import io.argosy.broker.hosts.ReplicaReport.GroupView;
 import io.argosy.broker.hosts.ReplicaReport.Member;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.config.HostPort;
+import io.argosy.wire.name.ShellQuoting;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
@@ -21,12 +23,14 @@ import java.util.stream.Stream;
  * Chooses the next step that a replica takes to become a voter of its broker group (Raft group). The choice is a pure
  * function of the status that the hosts have reported. A host's slot is its position in the configured host list.
  *
+ * @param secretFile the configured file with the cluster secret, for the commands that messages suggest
  * @param reports the status of each host that responded, including this host, by slot
  * @param failures the error for each host that did not respond, by slot
  * @param history whether the broker group is known to have existed
  */
 record MembershipPlanner(
         HostList hosts,
+        Path secretFile,
         SortedMap<Integer, ReplicaReport> reports,
         SortedMap<Integer, String> failures,
         History history,
@@ -140,7 +144,7 @@ record MembershipPlanner(
     private MembershipStep needsBootstrapCommand(String cause) {
         return new Blocked("all hosts are empty, and " + cause + ". If they should have data, check that their disks"
                 + " are mounted. To create a new, empty broker group, run: argosy raft bootstrap --admin "
-                + admin(BOOTSTRAPPING_SLOT) + " --secret-file FILE");
+                + admin(BOOTSTRAPPING_SLOT) + " --secret-file " + ShellQuoting.quote(secretFile.toString()));
     }
 
     private MembershipStep withoutLeader(SortedMap<Integer, GroupView> views) {

@@ -21,7 +21,8 @@ public record ReplicaIdFile(Disk disk, Path dataDirectory) {
     private static final String NAME = "replica-id";
     private static final int BYTES_MAX = 16;
 
-    boolean exists() throws IOException {
+    /** Returns whether the file exists. Only a broker that is configured with a host list writes it. */
+    public boolean exists() throws IOException {
         return disk.exists(path());
     }
 

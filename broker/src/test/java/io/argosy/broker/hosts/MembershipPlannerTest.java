@@ -16,6 +16,7 @@ import io.argosy.broker.hosts.MembershipStep.Wait;
 import io.argosy.broker.hosts.ReplicaReport.GroupView;
 import io.argosy.broker.hosts.ReplicaReport.Member;
 import io.argosy.server.config.HostPort;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,6 +51,12 @@ final class MembershipPlannerTest {
         MembershipStep next = plan(1, allEmpty(), Optional.of(AT), History.NEW, AT.plusSeconds(seconds));
 
         assertThat(next.getClass().getSimpleName()).isEqualTo(step);
+    }
+
+    @Test
+    void suggestedBootstrapCommandNamesTheConfiguredSecretFile() {
+        assertThat(plan(1, allEmpty(), Optional.empty(), History.NEW, AT).toString())
+                .contains("argosy raft bootstrap --admin mq1:3 --secret-file \"/etc/my cluster/secret\"");
     }
 
     @Test
@@ -309,7 +316,9 @@ final class MembershipPlannerTest {
                 .forEach(each -> hosts.get(each - 1)
                         .ifPresentOrElse(
                                 report -> reports.put(each, report), () -> failures.put(each, "cannot connect")));
-        return new MembershipPlanner(new HostList(ADDRESSES, slot, at), reports, failures, history, now).next();
+        Path secretFile = Path.of("/etc/my cluster/secret");
+        return new MembershipPlanner(new HostList(ADDRESSES, slot, at), secretFile, reports, failures, history, now)
+                .next();
     }
 
     private static List<Optional<ReplicaReport>> allEmpty() {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.TextFormatting;
+import io.argosy.broker.hosts.ReplicaIdFile;
 import io.argosy.broker.state.store.RocksStateStore;
 import io.argosy.broker.state.store.StateStoreException;
 import io.argosy.cli.output.OfflineCommand;
@@ -123,9 +124,14 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
             throw CommandFailure.rejected("--group must be '" + plan.source().groupName()
                     + "', the name of the broker group, to confirm the recovery; nothing was changed");
         }
+        boolean usesHostList =
+                new ReplicaIdFile(new FileSystemDisk(), plan.source().folder()).exists();
         loss.execute(plan);
         print(survivors, Optional.of(plan), true);
-        common.note("Start the survivors now. Then add new replicas: argosy raft add");
+        common.note("Start the survivors now. "
+                + (usesHostList
+                        ? "Then start the other hosts with empty data directories; they join automatically"
+                        : "Then add new replicas: argosy raft add"));
     }
 
     private static void requireUnreachable(ReplicaId id, String address) {

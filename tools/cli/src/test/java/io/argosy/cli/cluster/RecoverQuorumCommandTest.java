@@ -1,0 +1,90 @@
+package io.argosy.cli.cluster;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.ReplicaAddresses;
+import io.argosy.cli.ArgosyMain;
+import io.argosy.embedded.PortBlockReservation;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the instructions that {@code argosy raft recover} prints after a recovery. */
+@Timeout(180)
+final class RecoverQuorumCommandTest {
+
+    @TempDir
+    private Path folder;
+
+    private final PortBlockReservation reservation = PortBlockReservation.take(1);
+    private final SortedMap<Integer, ReplicaAddresses> addresses =
+            reservation.ports().addresses();
+
+    @AfterEach
+    void releasePorts() {
+        reservation.close();
+    }
+
+    @Test
+    void raftAddIsSuggestedOnlyWithoutAHostList() throws Exception {
+        createStoppedBrokerGroup();
+        // Only a broker that is configured with a host list writes this file.
+        Files.writeString(dataDirectory(2).resolve("replica-id"), "2\n");
+
+        assertThat(recover(1)).contains("argosy raft add");
+        assertThat(recover(2)).contains("join automatically").doesNotContain("raft add");
+    }
+
+    private void createStoppedBrokerGroup() throws Exception {
+        Path secret = Files.writeString(folder.resolve("cluster.secret"), "5".repeat(64));
+        List<Broker> brokers = new ArrayList<>();
+        try {
+            addresses.forEach((id, own) -> brokers.add(Broker.start(
+                    BrokerConfig.local(id, addresses, own.client().withPort(0), dataDirectory(id), secret, List.of()),
+                    (exitCode, cause) -> {
+                        throw new AssertionError("replica " + id + " failed", cause);
+                    })));
+            String admin = requireNonNull(addresses.get(1)).admin().toString();
+            argosy(List.of("raft", "bootstrap", "--admin=" + admin, "--secret-file=" + secret, "--timeout=2m"));
+        } finally {
+            brokers.forEach(Broker::close);
+        }
+    }
+
+    private String recover(int survivor) {
+        List<String> command = new ArrayList<>(
+                List.of("raft", "recover", "--execute", "--group=g1", "--data=" + dataDirectory(survivor)));
+        addresses.forEach((id, own) -> {
+            if (id != survivor) {
+                command.add("--dead=" + id + "=" + own.peer());
+            }
+        });
+        return argosy(command);
+    }
+
+    private Path dataDirectory(int id) {
+        return folder.resolve("broker-" + id);
+    }
+
+    /** Runs a command that must succeed, and returns its standard error. */
+    private static String argosy(List<String> arguments) {
+        StringWriter err = new StringWriter();
+        int exitCode = ArgosyMain.commandLine()
+                .setOut(new PrintWriter(new StringWriter()))
+                .setErr(new PrintWriter(err, true))
+                .execute(arguments.toArray(String[]::new));
+        assertThat(exitCode).as(err.toString()).isZero();
+        return err.toString();
+    }
+}
