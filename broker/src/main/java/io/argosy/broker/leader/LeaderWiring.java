@@ -45,6 +45,7 @@ import io.argosy.broker.leader.retention.DeletedResourcePurger;
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.PreTrimPendingCopier;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
 import io.argosy.broker.leader.session.ClientRegistry;
 import io.argosy.broker.leader.session.TransactionCheckSource;
@@ -132,6 +133,7 @@ public final class LeaderWiring {
     private final RemotingGroupCoordinator members;
     private final ConsumerMetadataReplicator consumerRecorder;
     private final NoEffectCommandExplainer offsetConsumers;
+    private final TopicBacklogs backlogs;
     private final UnreadDeletionMonitor deletedUnread;
     private final PendingMessageReader bodies;
     private final LogRetention retention;
@@ -229,6 +231,7 @@ public final class LeaderWiring {
                 },
                 clock,
                 dependencies.nanoClock);
+        backlogs = new TopicBacklogs(state, groupExpiry::isExpired, dependencies.nanoClock);
         deletionsDue = new DeletedResourcePurger(
                 state, proposer, () -> leadership.view().self() && dependencies.clockChecked.getAsBoolean(), clock);
         deletedUnread = new UnreadDeletionMonitor(
@@ -539,6 +542,10 @@ public final class LeaderWiring {
 
     public Archiver archiver() {
         return archiver;
+    }
+
+    public TopicBacklogs backlogs() {
+        return backlogs;
     }
 
     public UnreadDeletionMonitor deletedUnread() {

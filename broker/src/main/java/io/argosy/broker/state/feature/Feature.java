@@ -131,7 +131,13 @@ public enum Feature {
     CONSUMER_RECORDS(14, "facts about pull and remoting consumers that survive a failover"),
 
     /** The log records the settings and the progress of the continuous backup, and that a broker group was restored. */
-    BACKUP(15, "continuous backup and restore");
+    BACKUP(15, "continuous backup and restore"),
+
+    /**
+     * The state counts each topic's stored and unread bytes, topics and namespaces can have reserves, and protected
+     * unread messages are saved before the log is trimmed.
+     */
+    RESERVES(16, "bytes per topic, reserves and saved messages");
 
     /** The feature level of the original format, which has no optional features. */
     public static final int LEVEL_FIRST = 1;

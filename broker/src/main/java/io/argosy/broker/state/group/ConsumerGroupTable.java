@@ -782,6 +782,18 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return unread;
     }
 
+    /** Returns a consumer group's first unread offset in each queue in which it has progress, by topic ID. */
+    public synchronized Map<Integer, List<FirstUnreadOffset>> unreadByTopic(String name) {
+        Map<Integer, List<FirstUnreadOffset>> byTopic = new HashMap<>();
+        topicsOf(name).forEach((topicId, queues) -> {
+            List<FirstUnreadOffset> unread = new ArrayList<>(queues.size());
+            queues.forEach(
+                    (queueId, queue) -> unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnread())));
+            byTopic.put(topicId, unread);
+        });
+        return byTopic;
+    }
+
     private void create(String name, long createdMillis) {
         Group group =
                 new Group(new StoredGroup(name, ++lastGroupId, createdMillis, handlesFrom, ConsumerGroupSettings.NONE));

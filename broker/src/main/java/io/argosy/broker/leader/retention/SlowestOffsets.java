@@ -1,0 +1,53 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * For each queue of one topic, the lowest first unread offset among the consumer groups that were added. Without a
+ * consumer group, every offset is 0. Not thread-safe.
+ */
+final class SlowestOffsets {
+
+    private final long[] offsets;
+    private final @Nullable String[] groups;
+
+    SlowestOffsets(int queueCount) {
+        offsets = new long[queueCount];
+        groups = new @Nullable String[queueCount];
+    }
+
+    /**
+     * Adds one consumer group. It counts as offset 0 in the queues that it has not started.
+     *
+     * @param started the consumer group's offsets in the topic; empty if it does not read the topic
+     */
+    void add(List<FirstUnreadOffset> started) {
+        if (started.isEmpty()) {
+            return;
+        }
+        long[] own = new long[offsets.length];
+        for (FirstUnreadOffset unread : started) {
+            // Queues may have been added to the topic since the caller looked it up.
+            if (unread.queueId() < own.length) {
+                own[unread.queueId()] = unread.offset();
+            }
+        }
+        for (int queueId = 0; queueId < own.length; queueId++) {
+            if (groups[queueId] == null || own[queueId] < offsets[queueId]) {
+                offsets[queueId] = own[queueId];
+                groups[queueId] = started.get(0).group();
+            }
+        }
+    }
+
+    long offset(int queueId) {
+        return offsets[queueId];
+    }
+
+    Optional<String> group(int queueId) {
+        return Optional.ofNullable(groups[queueId]);
+    }
+}

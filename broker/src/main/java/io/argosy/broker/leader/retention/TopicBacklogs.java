@@ -1,0 +1,131 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Measures the {@link TopicBacklog} of topics, as applied on this replica. Any thread may call it, and every method may
+ * block on the state store.
+ *
+ * <p>A message is <i>unread</i> if it is at or after the first unacknowledged offset of the slowest consumer group in
+ * its queue. A consumer group that reads the topic but has not started a queue counts from the start of that queue.
+ * Deleted and expired consumer groups do not count, nor do broadcast consumers, which keep their offsets themselves. In
+ * a topic without a consumer group, every message is unread. A dead-letter queue is such a topic until it is redriven,
+ * because a redrive reads it as a consumer group.
+ */
+public final class TopicBacklogs {
+
+    /** {@link #recent} never reuses a measurement that took less time than this. */
+    private static final long CHEAP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** {@link #recent} reuses a slower measurement for this multiple of the time that it took. */
+    private static final int REUSE_FACTOR = 20;
+
+    private static final long REUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+
+    private record Measurement(List<TopicBacklog> backlogs, long reusableUntilNanos) {}
+
+    private final TopicTable topics;
+    private final QueueIndex queues;
+    private final ConsumerGroupTable groups;
+    private final Predicate<String> expired;
+    private final LongSupplier nanoClock;
+
+    private volatile Measurement last;
+
+    /**
+     * Creates the measurements of one replica.
+     *
+     * @param expired tests whether a consumer group is unused, so that nothing is retained for it
+     * @param nanoClock a monotonic clock
+     */
+    public TopicBacklogs(ReplicatedState state, Predicate<String> expired, LongSupplier nanoClock) {
+        this.topics = state.topics();
+        this.queues = state.queues();
+        this.groups = state.progress();
+        this.expired = expired;
+        this.nanoClock = nanoClock;
+        this.last = new Measurement(List.of(), nanoClock.getAsLong());
+    }
+
+    /** Measures one topic now. This visits every consumer group, so use {@link #all} for many topics. */
+    public TopicBacklog of(TopicView topic) {
+        SlowestOffsets slowest = new SlowestOffsets(topic.queueCount());
+        groups.unread(topic.topicId()).stream()
+                .filter(unread -> !expired.test(unread.group()))
+                .collect(Collectors.groupingBy(FirstUnreadOffset::group, TreeMap::new, Collectors.toList()))
+                .values()
+                .forEach(slowest::add);
+        return measure(topic, slowest);
+    }
+
+    /** Measures all topics now. They are sorted by name, and followed by the deleted topics that can be restored. */
+    public List<TopicBacklog> all() {
+        long startNanos = nanoClock.getAsLong();
+        Map<Integer, TopicView> byId = new LinkedHashMap<>();
+        Stream.concat(topics.all().stream(), topics.deleted()).forEach(topic -> byId.put(topic.topicId(), topic));
+        Map<Integer, SlowestOffsets> slowest = new HashMap<>();
+        byId.forEach((topicId, topic) -> slowest.put(topicId, new SlowestOffsets(topic.queueCount())));
+        for (String group : groups.groups()) {
+            if (!expired.test(group)) {
+                groups.unreadByTopic(group).forEach((topicId, started) -> {
+                    SlowestOffsets offsets = slowest.get(topicId);
+                    if (offsets != null) {
+                        offsets.add(started);
+                    }
+                });
+            }
+        }
+        List<TopicBacklog> backlogs = byId.values().stream()
+                .map(topic -> measure(topic, Objects.requireNonNull(slowest.get(topic.topicId()))))
+                .toList();
+        long endNanos = nanoClock.getAsLong();
+        long tookNanos = endNanos - startNanos;
+        long reuseNanos = tookNanos < CHEAP_NANOS ? 0 : Math.min(REUSE_NANOS_MAX, REUSE_FACTOR * tookNanos);
+        last = new Measurement(backlogs, endNanos + reuseNanos);
+        return backlogs;
+    }
+
+    /**
+     * Returns {@link #all} for metrics and status. If measuring is slow, the result is up to 30 seconds old, so that
+     * frequent callers use little processor time. The lock makes concurrent callers share one measurement.
+     */
+    public synchronized List<TopicBacklog> recent() {
+        Measurement known = last;
+        return nanoClock.getAsLong() - known.reusableUntilNanos < 0 ? known.backlogs : all();
+    }
+
+    private TopicBacklog measure(TopicView topic, SlowestOffsets slowest) {
+        Map<Integer, Long> firstUnread = new HashMap<>();
+        Optional<String> slowestGroup = Optional.empty();
+        long oldestLogIndex = TopicBacklog.NOTHING_UNREAD;
+        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+            for (ConsecutiveMessageRange first : queues.locate(topic.topicId(), queueId, slowest.offset(queueId), 1)) {
+                firstUnread.put(queueId, first.baseOffset());
+                if (first.logIndex() < oldestLogIndex) {
+                    oldestLogIndex = first.logIndex();
+                    slowestGroup = slowest.group(queueId);
+                }
+            }
+        }
+        // The queue index does not record sizes yet, so 0 is the only known lower bound.
+        return new TopicBacklog(topic, 0, 0, 0, true, firstUnread, slowestGroup, oldestLogIndex);
+    }
+}
