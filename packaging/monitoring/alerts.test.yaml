@@ -317,6 +317,38 @@ tests:
       - alertname: ArgosyMessagesLostUnread
         eval_time: 30m
         exp_alerts: []
+  - name: "ArgosyDeadLettersDeleted and ArgosyMessagesDeletedWithoutGroup"
+    interval: 1m
+    input_series:
+      - series: 'argosy_raft_leader{job="argosy",instance="a:1"}'
+        values: 1x120
+      - series: 'argosy_topic_deleted_unread_total{job="argosy",instance="a:1",topic="%DLQ%shipping"}'
+        values: 0x4 4x30
+      - series: 'argosy_topic_deleted_unread_total{job="argosy",instance="a:1",topic="%DLQ%billing"}'
+        values: 0x35
+      - series: 'argosy_group_deleted_unread_total{job="argosy",instance="a:1",group="%REDRIVE%billing",topic="%DLQ%billing"}'
+        values: 0x4 9x30
+      - series: 'argosy_topic_deleted_unread_total{job="argosy",instance="a:1",topic="invoices"}'
+        values: 0x4 100x30
+    alert_rule_test:
+      - alertname: ArgosyDeadLettersDeleted
+        eval_time: 4m
+        exp_alerts: []
+      - alertname: ArgosyDeadLettersDeleted
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: argosy, topic: "%DLQ%shipping", severity: critical}
+            exp_annotations: {summary: "Dead letters in %DLQ%shipping were deleted without being redriven"}
+          - exp_labels: {job: argosy, topic: "%DLQ%billing", severity: critical}
+            exp_annotations: {summary: "Dead letters in %DLQ%billing were deleted without being redriven"}
+      - alertname: ArgosyMessagesDeletedWithoutGroup
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: argosy, topic: invoices, severity: warning}
+            exp_annotations: {summary: "Messages of invoices were deleted before any consumer group had started to read them"}
+      - alertname: ArgosyMessagesDeletedWithoutGroup
+        eval_time: 30m
+        exp_alerts: []
   - name: ArgosyTopicFull
     interval: 1m
     input_series:

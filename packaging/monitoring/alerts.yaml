@@ -158,6 +158,23 @@ groups:
           severity: critical
         annotations:
           summary: "Messages of {{ $labels.topic }} were deleted before consumer group {{ $labels.group }} had read them"
+      - alert: ArgosyDeadLettersDeleted
+        # The first redrive of a dead-letter queue creates an internal consumer group, which then has the count.
+        expr: >-
+          max without (instance, group) ((increase(argosy_topic_deleted_unread_total{topic=~"%DLQ%.*"}[10m])
+          or increase(argosy_group_deleted_unread_total{group=~"%REDRIVE%.*"}[10m]))
+          and on (job, instance) argosy_raft_leader == 1) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "Dead letters in {{ $labels.topic }} were deleted without being redriven"
+      - alert: ArgosyMessagesDeletedWithoutGroup
+        # Exclude the topics whose consumers store no offsets on the broker, such as broadcasting consumers.
+        expr: max without (instance) (increase(argosy_topic_deleted_unread_total{topic!~"%DLQ%.*"}[10m]) and on (job, instance) argosy_raft_leader == 1) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Messages of {{ $labels.topic }} were deleted before any consumer group had started to read them"
       - alert: ArgosyTopicFull
         expr: argosy_topics_full > 0
         labels:

@@ -8,6 +8,7 @@ import io.argosy.broker.leader.timer.TransactionCheckProgress;
 import io.argosy.broker.metrics.BackupMetrics;
 import io.argosy.broker.metrics.BrokerMetrics;
 import io.argosy.broker.metrics.ConsumerGroupMetrics;
+import io.argosy.broker.metrics.UnreadMessageMetrics;
 import io.argosy.broker.protocol.admin.AdminListener;
 import io.argosy.broker.protocol.registration.BrokerGroupRouteCache;
 import io.argosy.broker.protocol.registration.NameServerRegistrar;
@@ -176,6 +177,8 @@ public final class Broker implements AutoCloseable {
                 layer.clients()::groupsWithInvalidFilter,
                 (group, topicId) -> layer.consuming().backoff(group, topicId).isPresent(),
                 replica.ground.clock)));
+        replica.serverMetrics.beforeScrape(
+                metrics.unreadMessages(new UnreadMessageMetrics.Sources(topics, layer.deletedUnread()::topicLosses)));
         BackupMetrics.register(metrics, layer.archiver(), state.backup());
         metrics.waiting(state.pending(), () -> layer.leadership().view().self(), replica.ground.clock);
         metrics.gauge(

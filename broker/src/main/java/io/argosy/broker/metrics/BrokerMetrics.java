@@ -298,6 +298,11 @@ public final class BrokerMetrics {
         return new ConsumerGroupMetrics(registry, sources)::update;
     }
 
+    /** Registers the metrics about topics that lose unread messages, and returns a task to run before each scrape. */
+    public Runnable unreadMessages(UnreadMessageMetrics.Sources sources) {
+        return new UnreadMessageMetrics(registry, sources)::update;
+    }
+
     /**
      * Registers the gauges for delayed messages and open transactions.
      *

@@ -112,6 +112,8 @@ final class EveryTroubleTest {
             entry("HELD_MEMORY_FULL", "ill/1"),
             entry("PAUSED", "paused"),
             entry("LOST_UNREAD", "loses"),
+            entry("DEAD_LETTERS_DELETED", "loses"),
+            entry("DELETED_WITHOUT_GROUP", "invoices"),
             entry("UNPROTECTED", ""));
 
     /** Only a question about the one group tells these: lists name it by what follows from them. */

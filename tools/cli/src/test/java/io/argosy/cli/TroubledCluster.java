@@ -130,7 +130,11 @@ public final class TroubledCluster implements AutoCloseable {
                 .addDeletedUnread(DeletedUnread.newBuilder()
                         .setGroup("loses")
                         .setTopic("orders")
-                        .setMessages(9));
+                        .setMessages(9))
+                .addDeletedWithoutGroup(
+                        DeletedUnread.newBuilder().setTopic("%DLQ%loses").setMessages(4))
+                .addDeletedWithoutGroup(
+                        DeletedUnread.newBuilder().setTopic("invoices").setMessages(100));
         group(
                 "shop",
                 1,

@@ -1,34 +1,39 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.group.ConsumerGroupViews;
+import io.argosy.broker.state.queue.QueueOffsetRanges;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports messages that were deleted before a consumer group read them, in admin responses and as warnings on the
- * leader. Consumers get no error: they continue with the next retained message.
+ * Reports messages that were deleted unread, in admin responses and as warnings on the leader. It counts them per
+ * consumer group, and per topic where no consumer group has started to read. Consumers get no error: they continue with the next retained message.
  */
 public final class UnreadDeletionMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(UnreadDeletionMonitor.class);
 
     /**
-     * The minimum interval between scans for messages that were deleted unread. A scan visits the queues of all
-     * consumer groups.
+     * A scan visits all queues, so the pause after it is this many times its duration. A small broker therefore counts
+     * right after each deletion, and a large one spends little time on counting.
      */
-    static final long SCAN_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final int PAUSE_FACTOR = 50;
+
+    private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     /**
      * The minimum interval between warnings for one consumer group and topic, so that an abandoned consumer group does
@@ -39,12 +44,9 @@ public final class UnreadDeletionMonitor {
     /**
      * The number of a topic's messages that were deleted before a consumer group read them, as known to this replica.
      */
-    public record Loss(String group, TopicView topic, long messages) {
-        private Key key() {
-            return new Key(group, topic.topicId());
-        }
-    }
+    public record Loss(String group, TopicView topic, long messages) {}
 
+    /** Identifies the subject of a warning. The group is empty for a {@link TopicLoss}. */
     private record Key(String group, int topicId) {}
 
     private record Warning(long atNanos, long messages) {}
@@ -55,11 +57,13 @@ public final class UnreadDeletionMonitor {
     private final LongSupplier nanoClock;
 
     private volatile List<Loss> losses = List.of();
+    private volatile List<TopicLoss> topicLosses = List.of();
 
     // Confined to the scanning thread.
+    private final TopicDeletionCounter topicCounter;
     private final Map<Key, Warning> warnings = new HashMap<>();
     private long seenDeletions;
-    private long nextLookNanos;
+    private long nextScanNanos;
 
     /**
      * Creates the monitor.
@@ -68,12 +72,17 @@ public final class UnreadDeletionMonitor {
      * @param nanoClock a monotonic clock
      */
     public UnreadDeletionMonitor(
-            ConsumerGroupViews groups, TopicCatalog topics, LongSupplier deletions, LongSupplier nanoClock) {
+            ConsumerGroupViews groups,
+            TopicCatalog topics,
+            QueueOffsetRanges queues,
+            LongSupplier deletions,
+            LongSupplier nanoClock) {
         this.groups = groups;
         this.topics = topics;
         this.deletions = deletions;
         this.nanoClock = nanoClock;
-        this.nextLookNanos = nanoClock.getAsLong();
+        this.topicCounter = new TopicDeletionCounter(groups, topics, queues, deletions.getAsLong() != 0);
+        this.nextScanNanos = nanoClock.getAsLong();
     }
 
     /**
@@ -85,27 +94,32 @@ public final class UnreadDeletionMonitor {
     }
 
     /**
+     * Returns how many messages were deleted from queues that no consumer group had started to read, per topic, as of
+     * the last scan. The largest loss comes first. Callable from any thread.
+     */
+    public List<TopicLoss> topicLosses() {
+        return topicLosses;
+    }
+
+    /**
      * Recounts the messages that were deleted unread, if any messages were deleted since the last count. Call it from
      * one thread, which may block on the state store.
      *
      * @param leading whether this replica is the leader; all replicas count losses, but only the leader logs warnings
-     * @return the losses for which a warning was logged
+     * @return the number of warnings that were logged
      */
-    List<Loss> scan(boolean leading) {
-        long nowNanos = nanoClock.getAsLong();
+    int scan(boolean leading) {
+        long startNanos = nanoClock.getAsLong();
         long deletionsNow = deletions.getAsLong();
-        if (deletionsNow == seenDeletions || nowNanos - nextLookNanos < 0) {
-            return List.of();
+        if (deletionsNow == seenDeletions || startNanos - nextScanNanos < 0) {
+            return 0;
         }
-        nextLookNanos = nowNanos + SCAN_NANOS;
         seenDeletions = deletionsNow;
+        topicLosses = topicCounter.update();
         losses = find();
-        warnings.keySet().retainAll(losses.stream().map(Loss::key).collect(Collectors.toSet()));
-        List<Loss> news = leading
-                ? losses.stream().filter(loss -> shouldWarn(loss, nowNanos)).toList()
-                : List.of();
-        news.forEach(loss -> warn(loss, nowNanos));
-        return news;
+        long endNanos = nanoClock.getAsLong();
+        nextScanNanos = endNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_FACTOR * (endNanos - startNanos));
+        return leading ? warn(endNanos) : 0;
     }
 
     private List<Loss> find() {
@@ -123,13 +137,40 @@ public final class UnreadDeletionMonitor {
         return List.copyOf(found);
     }
 
-    private boolean shouldWarn(Loss loss, long nowNanos) {
-        Warning last = warnings.get(loss.key());
-        return last == null || (loss.messages > last.messages && nowNanos - last.atNanos >= WARN_NANOS);
+    private int warn(long nowNanos) {
+        Set<Key> current = new HashSet<>();
+        int logged = 0;
+        for (Loss loss : losses) {
+            Key key = new Key(loss.group, loss.topic.topicId());
+            current.add(key);
+            if (takeWarning(key, loss.messages, nowNanos)) {
+                logWarning(loss);
+                logged++;
+            }
+        }
+        for (TopicLoss loss : topicLosses) {
+            Key key = new Key("", loss.topic().topicId());
+            current.add(key);
+            if (takeWarning(key, loss.messages(), nowNanos)) {
+                logWarning(loss);
+                logged++;
+            }
+        }
+        warnings.keySet().retainAll(current);
+        return logged;
     }
 
-    private void warn(Loss loss, long nowNanos) {
-        warnings.put(loss.key(), new Warning(nowNanos, loss.messages));
+    /** Returns whether a warning is due, and if so records it as logged. */
+    private boolean takeWarning(Key key, long messages, long nowNanos) {
+        Warning last = warnings.get(key);
+        boolean due = last == null || (messages > last.messages && nowNanos - last.atNanos >= WARN_NANOS);
+        if (due) {
+            warnings.put(key, new Warning(nowNanos, messages));
+        }
+        return due;
+    }
+
+    private static void logWarning(Loss loss) {
         log.warn(
                 "messages were deleted that a group had not read group={} topic={} messages={}; if the"
                         + " group is still needed, start more of its consumers, raise raft.maxBytes or increase the"
@@ -138,5 +179,16 @@ public final class UnreadDeletionMonitor {
                 loss.topic.name(),
                 loss.messages,
                 ShellQuoting.quoteLast(loss.group));
+    }
+
+    private static void logWarning(TopicLoss loss) {
+        String topic = loss.topic().name();
+        log.warn(
+                "{} topic={} messages={}; to keep such messages longer, increase the topic's retention or its reserve",
+                ResourceNames.isDlqTopic(topic)
+                        ? "dead letters were deleted before they were redriven"
+                        : "messages were deleted from queues that no consumer group had started to read",
+                topic,
+                loss.messages());
     }
 }

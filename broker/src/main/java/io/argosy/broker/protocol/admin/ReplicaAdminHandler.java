@@ -136,7 +136,7 @@ final class ReplicaAdminHandler {
     }
 
     /**
-     * Adds two lists to the replica's description: the counts of messages that were deleted unread, and the topics that
+     * Adds to the replica's description the counts of messages that were deleted unread, and the topics that
      * reject sends because they are full of unread messages.
      */
     private void addUnread(DescribeReplicaResponse.Builder response) {
@@ -146,6 +146,10 @@ final class ReplicaAdminHandler {
                         .setGroup(loss.group())
                         .setTopic(loss.topic().name())
                         .setMessages(loss.messages())));
+        dependencies.leading().deletedUnread().topicLosses().stream()
+                .limit(LOSSES_MAX)
+                .forEach(loss -> response.addDeletedWithoutGroup(
+                        DeletedUnread.newBuilder().setTopic(loss.topic().name()).setMessages(loss.messages())));
         dependencies
                 .leading()
                 .retention()

@@ -36,7 +36,8 @@ class ExpiringTest extends ConsumersOfAGroup {
                 leader.proposals,
                 List::of,
                 group -> false,
-                new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trims, loop::nanoTime),
+                new UnreadDeletionMonitor(
+                        leader.progress, leader.topics, leader.queues, leader.queues::trims, loop::nanoTime),
                 consuming::expire,
                 leader.keeping(),
                 RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),

@@ -1,99 +1,138 @@
 package io.argosy.broker.leader.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.argosy.broker.LeaderUnderTest;
-import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.RetainedFilter;
-import io.argosy.broker.state.group.ConsumerGroupViews;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
 import io.argosy.broker.state.store.InMemoryStateStore;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class UnreadDeletionMonitorTest {
 
+    private static final int ORDERS = 1;
+
     private final AtomicLong nanos = new AtomicLong();
-    private final AtomicLong deletions = new AtomicLong();
-    private final AtomicLong unread = new AtomicLong();
     private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
-    private final UnreadDeletionMonitor deleted =
-            new UnreadDeletionMonitor(new OneGroup(), leader.topics, deletions::get, nanos::get);
+    private final UnreadDeletionMonitor monitor = monitor(nanos::get);
 
-    /** It has lost the number of messages in each of two queues of topic 1. */
-    private final class OneGroup implements ConsumerGroupViews {
-
-        @Override
-        public List<String> groups() {
-            return List.of("slow");
-        }
-
-        @Override
-        public ConsumerGroupSettings settings(String name) {
-            return ConsumerGroupSettings.NONE;
-        }
-
-        @Override
-        public Optional<GroupView> group(String name) {
-            return Optional.of(new GroupView(name, 1, 0, List.of(queue(0), queue(1)), Map.of()));
-        }
-
-        private QueueView queue(int queueId) {
-            return new QueueView(1, queueId, 0, 0, 0, 0, OptionalLong.empty(), unread.get(), 0);
-        }
-
-        @Override
-        public List<RetainedFilter> keptFilters(String name, int topicId) {
-            return List.of();
-        }
-
-        @Override
-        public List<FailingMessageView> failing(String name, int maxOfQueue) {
-            return List.of();
-        }
-
-        @Override
-        public List<FirstUnreadOffset> unread(int topicId) {
-            throw new AssertionError("not asked");
-        }
+    private UnreadDeletionMonitor monitor(LongSupplier nanoClock) {
+        return new UnreadDeletionMonitor(
+                leader.progress, leader.topics, leader.queues, leader.queues::trims, nanoClock);
     }
 
-    private void delete(long messages) {
-        deletions.incrementAndGet();
-        unread.addAndGet(messages);
+    @BeforeEach
+    void createTopic() {
+        leader.commit(new CreateTopic(leader.nowMillis.get(), "orders", 2, Duration.ofDays(3)));
+    }
+
+    private void startReading(String group, int queueId) {
+        GroupQueueKey queue = new GroupQueueKey(group, ORDERS, queueId);
+        leader.commit(new UpdateConsumerProgress(
+                leader.nowMillis.get(),
+                List.of(group),
+                List.of(new QueueChange(queue, new ProgressChange.Opened(leader.queues.minOffset(ORDERS, queueId))))));
+    }
+
+    private void publishAndDelete(int queueId, int messages) {
+        long lastIndex = 0;
+        for (int i = 0; i < messages; i++) {
+            lastIndex = leader.commit(
+                    new PublishBatch.Builder(ORDERS, queueId, leader.nowMillis.get(), ClientHash.NONE, 1, 8)
+                            .add(ByteBuffer.allocate(8), 0, 8, 0)
+                            .build());
+        }
+        leader.commit(new TrimLog(leader.nowMillis.get(), lastIndex));
     }
 
     @Test
-    void theLeaderWarnsAtOnceAndThenOnceAnHourIfItGoesOn() {
-        leader.commit(new CreateTopic(1, "orders", 2, Duration.ofDays(3)));
-        assertThat(deleted.scan(true)).as("nothing was deleted").isEmpty();
+    void theLeaderWarnsAtOnceAndThenHourlyWhileDeletionsContinue() {
+        startReading("slow", 0);
+        assertThat(monitor.scan(true)).as("nothing was deleted").isZero();
 
         int warnings = 0;
         for (int minute = 0; minute < 150; minute++) {
-            delete(10);
-            warnings += deleted.scan(true).size();
+            publishAndDelete(0, 2);
+            publishAndDelete(1, 1);
+            warnings += monitor.scan(true);
             nanos.addAndGet(Duration.ofMinutes(1).toNanos());
         }
 
-        assertThat(warnings).isEqualTo(3);
-        assertThat(deleted.losses()).singleElement().satisfies(loss -> {
-            assertThat(loss.group()).isEqualTo("slow");
-            assertThat(loss.topic().name()).isEqualTo("orders");
-            assertThat(loss.messages()).isEqualTo(3000);
-        });
+        assertThat(warnings)
+                .as("three for the consumer group, and three for the queue without one")
+                .isEqualTo(6);
+        assertThat(monitor.losses())
+                .extracting(UnreadDeletionMonitor.Loss::group, UnreadDeletionMonitor.Loss::messages)
+                .containsExactly(tuple("slow", 300L));
+        assertThat(monitor.topicLosses())
+                .extracting(loss -> loss.topic().name(), TopicLoss::messages)
+                .containsExactly(tuple("orders", 150L));
     }
 
     @Test
-    void aFollowerCountsAndLeavesTheWarningToTheLeader() {
-        leader.commit(new CreateTopic(1, "orders", 2, Duration.ofDays(3)));
-        delete(10);
+    void aFollowerCountsButDoesNotWarn() {
+        startReading("slow", 0);
+        publishAndDelete(0, 10);
+        publishAndDelete(1, 10);
 
-        assertThat(deleted.scan(false)).isEmpty();
-        assertThat(deleted.losses()).hasSize(1);
+        assertThat(monitor.scan(false)).isZero();
+        assertThat(monitor.losses()).hasSize(1);
+        assertThat(monitor.topicLosses()).hasSize(1);
+    }
+
+    @Test
+    void theCountOfATopicRemainsWhenAConsumerGroupStartsLater() {
+        publishAndDelete(0, 100);
+        monitor.scan(true);
+        startReading("late", 0);
+        publishAndDelete(0, 7);
+        monitor.scan(true);
+
+        assertThat(monitor.topicLosses()).extracting(TopicLoss::messages).containsExactly(100L);
+        assertThat(monitor.losses())
+                .extracting(UnreadDeletionMonitor.Loss::messages)
+                .containsExactly(7L);
+    }
+
+    @Test
+    void aRestartedReplicaCountsOnlyNewDeletionsOfATopic() {
+        publishAndDelete(0, 100);
+        UnreadDeletionMonitor restarted = monitor(nanos::get);
+        restarted.scan(true);
+        assertThat(restarted.topicLosses()).isEmpty();
+
+        publishAndDelete(0, 3);
+        restarted.scan(true);
+
+        assertThat(restarted.topicLosses()).extracting(TopicLoss::messages).containsExactly(3L);
+    }
+
+    @Test
+    void aSlowScanIsRepeatedOnlyAfterAPause() {
+        UnreadDeletionMonitor slow =
+                monitor(() -> nanos.addAndGet(Duration.ofMillis(100).toNanos()));
+        publishAndDelete(0, 1);
+        slow.scan(true);
+        publishAndDelete(0, 1);
+
+        slow.scan(true);
+        assertThat(slow.topicLosses()).extracting(TopicLoss::messages).containsExactly(1L);
+
+        nanos.addAndGet(Duration.ofSeconds(5).toNanos());
+        slow.scan(true);
+        assertThat(slow.topicLosses()).extracting(TopicLoss::messages).containsExactly(2L);
     }
 }

@@ -176,6 +176,11 @@ public final class MetricCatalog {
                             + " from the start of the process. Investigate any increase",
                     "group",
                     "topic"),
+            counter(
+                    "argosy_topic_deleted_unread_total",
+                    "Messages deleted from queues that no consumer group had started to read, such as dead letters that"
+                            + " were never redriven. Counted from the start of the process",
+                    "topic"),
             gauge(
                     "argosy_waiting_messages",
                     "Delayed messages that are not due yet, plus messages of open transactions"),

@@ -70,6 +70,9 @@ public enum HealthIssueKind {
 
     PAUSED(Severity.REST, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyConsumerGroupPaused"),
     LOST_UNREAD(Severity.NOTE, ConsolePage.GROUPS, ExitCodeEffect.NOTES, "ArgosyMessagesLostUnread"),
+    DEAD_LETTERS_DELETED(Severity.NOTE, ConsolePage.DEAD, ExitCodeEffect.NOTES, "ArgosyDeadLettersDeleted"),
+    DELETED_WITHOUT_GROUP(
+            Severity.NOTE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyMessagesDeletedWithoutGroup"),
     UNPROTECTED(Severity.NOTE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES),
 
     /** Not an issue: the result of {@code argosy group explain} for a consumer group that keeps up. */

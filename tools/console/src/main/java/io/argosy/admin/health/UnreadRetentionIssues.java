@@ -1,19 +1,27 @@
 package io.argosy.admin.health;
 
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.admin.format.TextFormatting;
 import io.argosy.proto.v1.DeletedUnread;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FullTopic;
+import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Detects health issues about unread messages: retention has deleted them, or they fill the log and block new messages.
  */
 public final class UnreadRetentionIssues {
+
+    /** The most topics that are named in issues of one kind, per broker group. The metrics cover the others. */
+    private static final int TOPICS_SHOWN_MAX = 10;
 
     private UnreadRetentionIssues() {}
 
@@ -24,19 +32,67 @@ public final class UnreadRetentionIssues {
      */
     public static List<HealthIssue> of(List<DescribeReplicaResponse> answers) {
         List<HealthIssue> issues = new ArrayList<>();
-        Map<String, DeletedUnread> most = new TreeMap<>();
         for (DescribeReplicaResponse own : answers) {
             own.getFullTopicsList()
                     .forEach(full -> issues.add(full(full, own.getDiskState().equals("FULL"))));
-            // Each replica counts the messages deleted unread only since it last started, so keep the largest count.
-            own.getDeletedUnreadList()
-                    .forEach(each -> most.merge(
-                            each.getGroup() + "/" + each.getTopic(),
-                            each,
-                            (one, other) -> one.getMessages() >= other.getMessages() ? one : other));
         }
-        most.values().forEach(each -> issues.add(lost(each)));
+        Map<String, Long> deadLetters = new TreeMap<>();
+        List<DeletedUnread> withoutGroup = new ArrayList<>();
+        for (DeletedUnread loss : largestCounts(answers)) {
+            if (isOfDeadLetters(loss)) {
+                deadLetters.merge(loss.getTopic(), loss.getMessages(), Long::sum);
+            } else if (loss.getGroup().isEmpty()) {
+                withoutGroup.add(loss);
+            } else {
+                issues.add(lost(loss));
+            }
+        }
+        deadLetters.forEach((topic, messages) -> issues.add(deadLettersDeleted(topic, messages)));
+        withoutGroup.stream()
+                .sorted(Comparator.comparingLong(DeletedUnread::getMessages).reversed())
+                .limit(TOPICS_SHOWN_MAX)
+                .forEach(loss -> issues.add(deletedWithoutGroup(loss)));
         return issues;
+    }
+
+    /** Each replica counts the messages deleted unread only since it last started, so the largest count is the best. */
+    private static Collection<DeletedUnread> largestCounts(List<DescribeReplicaResponse> answers) {
+        Map<String, DeletedUnread> most = new TreeMap<>();
+        answers.stream()
+                .flatMap(own ->
+                        Stream.concat(own.getDeletedUnreadList().stream(), own.getDeletedWithoutGroupList().stream()))
+                .forEach(each -> most.merge(
+                        each.getGroup() + "/" + each.getTopic(),
+                        each,
+                        (one, other) -> one.getMessages() >= other.getMessages() ? one : other));
+        return most.values();
+    }
+
+    /** The first redrive of a dead-letter queue creates an internal consumer group, which then has the count. */
+    private static boolean isOfDeadLetters(DeletedUnread loss) {
+        return ResourceNames.isDlqTopic(loss.getTopic())
+                && (loss.getGroup().isEmpty() || loss.getGroup().startsWith(ResourceNames.REDRIVE_PREFIX));
+    }
+
+    private static HealthIssue deadLettersDeleted(String topic, long messages) {
+        String group = topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length());
+        return new HealthIssue(
+                HealthIssueKind.DEAD_LETTERS_DELETED,
+                group,
+                TextFormatting.count(messages, "dead letter") + (messages == 1 ? " was" : " were")
+                        + " deleted without being redriven.",
+                "Redrive dead letters sooner, or increase the retention or the reserve of topic " + topic + ".",
+                JsonDocuments.object().put("group", group).put("topic", topic).put("messages", messages));
+    }
+
+    private static HealthIssue deletedWithoutGroup(DeletedUnread loss) {
+        return new HealthIssue(
+                HealthIssueKind.DELETED_WITHOUT_GROUP,
+                loss.getTopic(),
+                "topic " + loss.getTopic() + " lost " + TextFormatting.count(loss.getMessages(), "message")
+                        + " that no consumer group had started to read.",
+                "Start its consumers, or increase its retention or its reserve.",
+                JsonDocuments.object().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
     }
 
     private static HealthIssue full(FullTopic full, boolean stopsAll) {
