@@ -35,7 +35,7 @@ final class NameServerLink {
     private static final int ACK_BYTES_MAX = 1 << 20;
 
     /** The number of unacknowledged registration updates after which the name server counts as unresponsive. */
-    private static final int UNANSWERED_MAX = 30;
+    private static final int IN_FLIGHT_MAX = 30;
 
     private final HostPort address;
     private final PeerProver prover;
@@ -91,9 +91,14 @@ final class NameServerLink {
         attempt.get().sendBeat(history, fence);
     }
 
-    /** Sends the topic changes since the last update. */
+    /**
+     * Sends the topic changes since the last update, unless an update is in flight. The registrar calls this method
+     * again when that update is accepted. A burst of changes therefore cannot make a healthy name server look
+     * unresponsive.
+     */
     void sendChanges(TopicChangeHistory history, GroupFence fence) {
-        attempt.ifPresent(current -> current.reportChanges(history, fence));
+        attempt.filter(current -> current.versionsInFlight.isEmpty())
+.ifPresent(current -> current.reportChanges(history, fence));
     }
 
     /** Makes the next registration update contain all topics and replicas, instead of only the changes. */
@@ -137,7 +142,6 @@ final class NameServerLink {
         private Optional<StreamObserver<RegistrationUpdate>> stream = Optional.empty();
         private long sentVersion;
         private boolean fullNext = true;
-        private int unanswered;
         private long acknowledgedVersion = -1;
 
         /**
@@ -161,9 +165,9 @@ final class NameServerLink {
             if (stream.isEmpty()) {
                 return;
             }
-            if (unanswered >= UNANSWERED_MAX) {
+            if (versionsInFlight.size() >= IN_FLIGHT_MAX) {
                 broken(Status.DEADLINE_EXCEEDED
-                        .withDescription(unanswered + " updates without a response")
+                        .withDescription(versionsInFlight.size() + " updates without a response")
                         .asRuntimeException());
                 return;
             }
@@ -195,7 +199,6 @@ final class NameServerLink {
         }
 
         void onAck(RegistrationAck ack) {
-            unanswered = 0;
             long version = Objects.requireNonNullElse(versionsInFlight.poll(), acknowledgedVersion);
             if (ack.getNotYet()) {
                 if (!lastLogged.equals(ack.getReason())) {
@@ -263,7 +266,6 @@ final class NameServerLink {
         }
 
         private void send(RegistrationUpdate update) {
-            unanswered++;
             versionsInFlight.add(sentVersion);
             stream.ifPresent(open -> open.onNext(update));
         }

@@ -215,6 +215,8 @@ public final class NameServerRegistrar implements AutoCloseable {
     private void accepted(HostPort nameServer) {
         taken = true;
         standing.get().ifPresent(now -> held.accepted(nameServer, now.groupUuid()));
+        // Send the topic changes that were held back while the update was in flight.
+        sendChanges();
     }
 
     /** Queues a topic change for the registrar thread. Runs on the applier thread and never blocks. */

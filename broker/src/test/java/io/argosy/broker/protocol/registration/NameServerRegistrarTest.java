@@ -65,6 +65,7 @@ final class NameServerRegistrarTest {
     private final AtomicReference<List<GroupRetries>> retries = new AtomicReference<>(List.of());
     private final AtomicReference<Optional<ReportedRaftState>> standing =
             new AtomicReference<>(Optional.of(new ReportedRaftState("g1", GROUP, 0, 3, true)));
+    private Duration heartbeat = Duration.ofMillis(50);
 
     @AfterEach
     void stop() throws Exception {
@@ -225,6 +226,20 @@ final class NameServerRegistrarTest {
         });
     }
 
+    @Test
+    void burstOfTopicChangesIsRegisteredWithoutWaitingForAHeartbeat() throws Exception {
+        heartbeat = Duration.ofHours(1);
+        NameServer server = nameServer(0);
+        NameServerRegistrar registrar = registrar(server.address());
+        await().atMost(Duration.ofSeconds(60)).until(() -> registrar.isAcceptedBy(server.address().toString()));
+
+        for (int i = 0; i < 1000; i++) {
+            topics.create("t" + i);
+        }
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> group(server).topicCount() == 1000);
+    }
+
     /** The stranger is connected first and asks at once. */
     @Test
     void afterItsStartANameServerGivesANameToTheGroupThatHadItBefore() throws Exception {
@@ -258,7 +273,7 @@ final class NameServerRegistrarTest {
             Supplier<Optional<ReportedRaftState>> who, int clientPort, String dataFolder, HostPort... nameServers) {
         NameServerRegistrar registrar = new NameServerRegistrar(
                 new RegistrarConfig(
-                        1, 4711, TopicCatalog.AutoCreate.DEFAULT, List.of(nameServers), Duration.ofMillis(50)),
+                        1, 4711, TopicCatalog.AutoCreate.DEFAULT, List.of(nameServers), heartbeat),
                 () -> List.of(ReplicaAddress.newBuilder()
                         .setReplicaId(1)
                         .setClientHost("127.0.0.1")

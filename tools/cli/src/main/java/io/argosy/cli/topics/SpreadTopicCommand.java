@@ -5,7 +5,7 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.BrokerGroupFanOut.GroupResult;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.change.CreateTopic;
-import io.argosy.admin.change.NewTopicPlacer;
+import io.argosy.admin.change.TopicRouteWaiter;
 import io.argosy.admin.query.ListTopics;
 import io.argosy.admin.query.ListTopics.Row;
 import io.argosy.admin.query.TopicSettingsByBrokerGroup;
@@ -83,7 +83,7 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
         for (List<GroupResult<TopicInfo>> parts : topics.values()) {
             List<GroupResult<TopicInfo>> added = spread(admin, each, new TopicSettingsByBrokerGroup(parts), targets);
             if (!all) {
-                added.forEach(place -> NewTopicPlacer.awaitRoute(common.access(), name, place));
+                added.forEach(place -> TopicRouteWaiter.awaitRoute(common.access(), name, place));
             }
             if (!all || !added.isEmpty()) {
                 parts.addAll(added);

@@ -67,7 +67,7 @@ public record CreateTopic(
                                 + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
                                 + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
                                 + ShellQuoting.quoteLast(name) + "'");
-                NewTopicPlacer.awaitRoute(admin.access(), name, part);
+                TopicRouteWaiter.awaitRoute(admin.access(), name, part);
             }
         }
         return ChangeResult.of(topic, List.of());

@@ -11,14 +11,15 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Waits until the name servers know a newly created topic. Before that, they give clients a route with the default
- * number of queues instead of the real one.
+ * number of queues instead of the real one. The tool must do this itself, because a broker responds to the admin
+ * request before it has registered the topic.
  */
-public final class NewTopicPlacer {
+public final class TopicRouteWaiter {
 
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long PAUSE_NANOS = Duration.ofMillis(20).toNanos();
 
-    private NewTopicPlacer() {}
+    private TopicRouteWaiter() {}
 
     /** Waits up to two seconds until the topic's route has all the queues of the given broker group. */
     public static void awaitRoute(ClusterConnectionConfig cluster, String topic, GroupResult<TopicInfo> place) {
