@@ -326,7 +326,11 @@ final class RaftLogWriter implements SteppedWorker {
         return !writes.isEmpty() || gathered != null;
     }
 
-    /** Performs the work that {@link #gather} selected, and returns the nanoseconds until the next step. */
+    /**
+     * Runs the disk operation that {@link #gather} took from the queue, such as writing a batch of entries or trimming
+     * the log. Returns the nanoseconds to wait before the next call: 0 normally, a retry delay if the disk is full, or
+     * {@code ENDED} if the writer has stopped.
+     */
     long perform() {
         if (!performWrites()) {
             return stopped ? ENDED : DISK_FULL_RETRY_NANOS;

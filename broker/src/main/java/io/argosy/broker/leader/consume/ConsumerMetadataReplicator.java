@@ -86,8 +86,9 @@ public final class ConsumerMetadataReplicator {
     }
 
     /**
-     * Sets the value of a metadata record. Has no effect on a follower. The record is attributed to {@code user}. When
-     * the table of records is full, the user with the most records loses some.
+     * Stores a number under a key in the {@link ConsumerMetadataTable}. Has no effect on a follower. The key is a hash
+     * of the fact to record, for example that a consumer group has pull consumers. The record belongs to {@code user};
+     * a full table evicts the oldest record of the user who has the most.
      */
     public void put(String user, UUID digest, long value) {
         synchronized (this) {

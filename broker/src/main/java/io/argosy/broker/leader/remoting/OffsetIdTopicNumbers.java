@@ -22,8 +22,9 @@ public interface OffsetIdTopicNumbers {
     int MAX = 0xEFFF;
 
     /**
-     * Returns whether all replicas support the newer format of broker-generated message IDs. It includes a topic
-     * number, or marks a delayed or transactional message.
+     * Returns whether all replicas support the newer format of offset message IDs. In that format, the ID of a message
+     * in a queue contains the number of its topic (see {@link #numberOf}), and the ID of a delayed or uncommitted
+     * transactional message contains marker bits.
      */
     boolean areEnabled();
 

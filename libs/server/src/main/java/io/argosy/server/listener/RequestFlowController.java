@@ -91,8 +91,8 @@ final class RequestFlowController implements Http2LocalFlowController {
     }
 
     /**
-     * The marker for the stream of an unauthenticated caller, whose messages must fit into the initial HTTP/2
-     * flow-control window.
+     * The value that {@link #keepSmall} stores on the HTTP/2 stream of an unauthenticated caller. A stream with this
+     * value is aborted if one of its messages is larger than the initial flow-control window.
      */
     private static final Object KEPT_SMALL = new Object();
 

@@ -53,7 +53,10 @@ public final class ReadinessChecks {
         return problems;
     }
 
-    /** Returns the current notes for operators, by name. */
+    /**
+     * Returns the warnings that operators should see, but that do not affect readiness. Each key is the name under
+     * which the warning was registered with {@link #note}, such as "disk".
+     */
     public Map<String, String> notes() {
         Map<String, String> answers = new LinkedHashMap<>();
         answer(notes, answers);

@@ -3,8 +3,10 @@ package io.argosy.admin.health;
 import java.util.List;
 
 /**
- * The thresholds shared by the health checks and the Prometheus alerts. {@code argosy generate alerts} writes them into
- * each alert in declaration order. After a change, regenerate {@code packaging/monitoring/alerts.yaml} with that command.
+ * The thresholds shared by the health checks and the Prometheus alerts. Each constant names the alerts that use it, and
+ * {@code argosy generate alerts} writes its value into their expressions. If an expression has several thresholds, they
+ * must appear in the order of the constants. After a change, regenerate {@code packaging/monitoring/alerts.yaml} with
+ * that command.
  */
 public enum AlertThreshold {
     CONNECTIONS_SHARE(0.9, "ArgosyConnectionsNearlyFull"),

@@ -230,8 +230,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         private final int groupQueues;
 
         /**
-         * The queue count that the next request will use to split its messages into one batch per queue. A value of 0
-         * makes that request send its messages individually instead.
+         * The topic's queue count, as learned from the outcome of this request. The lane's next request needs it to
+         * assign message groups to queues, and to build one batch per queue. It is 0 if the broker reported no count,
+         * or if a batch could not be sent; the next request then sends its messages individually.
          */
         private int groupQueuesAfter;
 
