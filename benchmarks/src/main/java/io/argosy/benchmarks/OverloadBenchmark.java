@@ -69,7 +69,7 @@ final class OverloadBenchmark {
                             retryable.add(messages);
                         } else {
                             if (permanently.sum() == 0) {
-                                bed.printProgress("refused for good: %s", failure);
+                                bed.printProgress("permanently rejected: %s", failure);
                             }
                             permanently.add(messages);
                         }

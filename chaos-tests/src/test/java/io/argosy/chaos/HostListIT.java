@@ -32,7 +32,7 @@ class HostListIT {
 
     private static final String TOPIC = "orders";
 
-    /** What a joining replica logs after each step of a replacement. */
+    /** The log messages of a joining replica, one for each step of a replacement. */
     private static final List<String> STEPS =
             List.of("restarting as replica", "agreed to add", "agreed to remove", "agreed to make");
 

@@ -54,7 +54,7 @@ public interface BatchLocatorApi {
      * The result of looking up which log entries hold a queue's messages. If it has neither messages nor an error, the
      * requested offset is at the end of the queue.
      *
-     * @param runs the messages found, as ranges that each lie in one log entry
+     * @param runs the messages found, as ranges that are each stored in one log entry
      * @param error {@code OFFSET_NOT_FOUND} if the offset is out of range, {@code PRECONDITION_FAILED} if the offset
      *     belongs to a deleted topic of the same name, {@code HA_NOT_AVAILABLE} if only another replica may have the
      *     log entry

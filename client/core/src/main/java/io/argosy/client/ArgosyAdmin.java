@@ -255,7 +255,7 @@ public final class ArgosyAdmin {
      * topic skip them. Each message is redriven once, and message groups keep their order.
      *
      * @return the number of redriven messages; too low if a response was lost
-     * @throws ArgosyException.Refused with the code 40403 if there is no such group; also if a broker group is below
+     * @throws ArgosyException.Refused with the code 40403 if there is no such group, or if a broker group is below
      *     feature level 12, in which case nothing is redriven there
      */
     public long redriveToGroup(String group, Filter filter) {

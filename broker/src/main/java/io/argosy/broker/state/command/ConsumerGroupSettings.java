@@ -93,7 +93,7 @@ public record ConsumerGroupSettings(
 
     /**
      * Returns whether delivery to the consumer group slows down while its consumers fail on every message. The default
-     * is true, unless a limit on delivery attempts is configured. Whoever sets such a limit expects dead-lettering
+     * is true, unless a limit on delivery attempts is configured. An operator who sets that limit expects dead-lettering
      * after exactly that many attempts.
      */
     public boolean waitsIfAllFail() {

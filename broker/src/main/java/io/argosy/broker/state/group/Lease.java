@@ -16,7 +16,7 @@ package io.argosy.broker.state.group;
 public record Lease(
         int attempt, long visibleAtMillis, long nonce, String clientId, long attemptKey, Kind kind, String failure) {
 
-    /** What determines how long a delivered message stays hidden from other consumers. The codes are persisted. */
+    /** The rule that sets how long a delivered message stays hidden from other consumers. The codes are persisted. */
     public enum Kind {
         /**
          * The lease lasts for the duration that the consumer requested, or for the delay before a failed message is

@@ -31,8 +31,8 @@ public final class DecompressionRateLimiter {
     private final LongSupplier nanoClock;
 
     /**
-     * For each user or anonymous connection, the time at which the bytes that it has decompressed so far are paid off
-     * at the allowed rate. A caller whose time lies in the future has exceeded the rate limit.
+     * For each user or anonymous connection, the time by which the rate limit would have allowed all bytes that it has
+     * decompressed so far. If that time is in the future, the caller has exceeded the limit.
      */
     private final Map<Object, Long> paidNanos = new ConcurrentHashMap<>();
 

@@ -141,7 +141,7 @@ public record RemotingJson(Map<String, Object> members) {
         void end() {
             space();
             if (at < text.length()) {
-                throw syntaxError("goes on after its end");
+                throw syntaxError("has extra text after its end");
             }
         }
 

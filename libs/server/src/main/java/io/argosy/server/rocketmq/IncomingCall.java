@@ -214,8 +214,8 @@ public final class IncomingCall implements RequestSizeListener {
         } else if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
         } else if (count(0)) {
-            // Cancel the timeout for receiving the request, whose purpose is to keep incomplete calls from piling up.
-            // It is no longer needed, because this call now waits for memory in a queue of limited length.
+            // The timeout for receiving the request limits the number of incomplete calls. Cancel the timeout, because
+            // this call now waits for memory in a queue whose length is limited already.
             endProbation.ifPresent(Runnable::run);
             if (admission.unauthenticated()) {
                 requests = connection.limits().unauthenticatedRequests();

@@ -179,7 +179,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
 
     /**
      * Describes the topic in one broker group. Returns an empty description if the user may not describe the topic. The
-     * command then goes on to the delete request, so that the audit log records the rejected deletion.
+     * command then still sends the delete request, so that the audit log records the rejected deletion.
      */
     private DescribeTopicResponse describe(AdminClient admin, Group where) {
         return CommandFailure.unless(

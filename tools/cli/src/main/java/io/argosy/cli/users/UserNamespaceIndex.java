@@ -27,7 +27,7 @@ final class UserNamespaceIndex {
     }
 
     /**
-     * Returns whether a missing permission lies in a namespace where the user already has other permissions. Also
+     * Returns whether a missing permission belongs to a namespace where the user already has other permissions. Also
      * returns true for a user without any permissions. False suggests an attempt to access another tenant.
      */
     boolean has(MissingRight right) {

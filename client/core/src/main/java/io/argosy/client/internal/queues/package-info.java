@@ -15,7 +15,7 @@
  * </ul>
  *
  * <p>The consumer holds its queues under a lease that each successful response renews. If that lease expires, all
- * queues are dropped without an offset commit, whatever their state.
+ * queues are dropped without an offset commit, regardless of their state.
  */
 @NullMarked
 package io.argosy.client.internal.queues;
