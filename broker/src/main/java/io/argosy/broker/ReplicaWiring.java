@@ -103,7 +103,10 @@ final class ReplicaWiring {
         // Stop the metrics endpoint before the state store, because scrapes read the state. The endpoint was started
         // before the store so that it serves /livez during recovery.
         lifecycle.onStop("ops", ops);
-        metrics.gauge("argosy.feature.level", "Feature level that the group uses", state.features()::current);
+        metrics.gauge(
+                "argosy.feature.level",
+                "Feature level of the broker group; the same on all its replicas",
+                state.features()::current);
         transport = new GrpcPeerTransport(
                 ground.raftConfig,
                 folder.store.storeUuid(),
@@ -215,7 +218,7 @@ final class ReplicaWiring {
         metrics.clock(ground.clock::skew);
         metrics.total(
                 "argosy.raft.copies",
-                "Processes that run with a copy of a peer's data folder, and are kept out",
+                "Processes that this replica rejected because they run on a copy of a peer's data directory",
                 transport::copiesSeen);
         return raft;
     }

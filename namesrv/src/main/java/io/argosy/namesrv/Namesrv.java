@@ -92,10 +92,12 @@ public final class Namesrv implements AutoCloseable {
         OptionalLong startNanos =
                 config.registration().port() == 0 ? OptionalLong.empty() : OptionalLong.of(nanoClock.getAsLong());
         RouteTable table = new RouteTable(config.expiry(), startNanos);
-        metrics.gauge("argosy.namesrv.groups", "Broker groups with a route", table::groupsWithRoutes);
+        metrics.gauge(
+                "argosy.namesrv.groups", "Broker groups that have a route (name server only)", table::groupsWithRoutes);
         metrics.gauge(
                 "argosy.namesrv.refused",
-                "Replicas that are kept out, because another group or process has their name",
+                "Replicas whose registration is rejected because another broker group or process uses their name"
+                        + " (name server only)",
                 () -> table.rejected().size());
         ClientLimits limits = ClientLimits.ofProcess(CONNECTION_BYTES);
         limits.describeTo(metrics::gauge);

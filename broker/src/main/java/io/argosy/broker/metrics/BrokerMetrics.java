@@ -94,7 +94,7 @@ public final class BrokerMetrics {
         this.registry = registry;
         this.nanoClock = nanoClock;
         this.leaderChanges = Counter.builder("argosy.raft.leader.changes")
-                .description("Leaders this replica has followed or been")
+                .description("Leader changes that this replica has seen")
                 .register(registry);
     }
 
@@ -102,21 +102,26 @@ public final class BrokerMetrics {
     public Disk metered(Disk disk) {
         return new MeteredDisk(
                 disk,
-                latency("argosy.log.fsync", "Time of one fsync of the log or the hard state", Tags.empty()),
+                latency(
+                        "argosy.log.fsync",
+                        "Duration of one fsync of the log, or of the file with the Raft term and vote",
+                        Tags.empty()),
                 nanoClock);
     }
 
     /** Returns a recorder for the latency from proposal to apply, in nanoseconds. */
     public LongConsumer commits() {
-        Timer latency =
-                latency("argosy.raft.commit.latency", "From proposal to application, on the leader", Tags.empty());
+        Timer latency = latency(
+                "argosy.raft.commit.latency",
+                "Time from proposing an entry to applying it (leader only)",
+                Tags.empty());
         return nanos -> latency.record(nanos, TimeUnit.NANOSECONDS);
     }
 
     /** Wraps the RPC handlers so that they record latency, errors and delivered messages. */
     public Map<String, LeaderOnlyRpcMethod> metered(Map<String, LeaderOnlyRpcMethod> calls) {
         Counter delivered = Counter.builder("argosy.deliver")
-                .description("Messages handed to consumers by this replica as the leader")
+                .description("Messages delivered to consumers (leader only)")
                 .register(registry);
         Map<String, LeaderOnlyRpcMethod> metered = new HashMap<>(calls);
         metered.replaceAll((method, call) -> call.with(new MeteredCall(
@@ -142,9 +147,9 @@ public final class BrokerMetrics {
     /** Returns a meter that counts the requests throttled or rejected by user quotas. */
     public QuotaMeter quotas() {
         return (user, quota) -> new QuotaMeter.Counts(
-                quotaCounter("argosy.user.slowed", "Calls and batches that waited because of a quota", user, quota)
+                quotaCounter("argosy.user.slowed", "Requests and batches that were throttled by a quota", user, quota)
                         ::increment,
-                quotaCounter("argosy.user.refused", "Calls and batches refused because of a quota", user, quota)
+                quotaCounter("argosy.user.refused", "Requests and batches that were rejected by a quota", user, quota)
                         ::increment);
     }
 
@@ -160,7 +165,8 @@ public final class BrokerMetrics {
         BROKER_ERRORS.forEach(reason -> rejections(method, reason.name()));
         return latency(
                 "argosy.call.latency",
-                "From the arrival of a call at the leader to the end of its answer, waits included",
+                "Time from the arrival of a request to the end of its response, including long polling (leader"
+                        + " only)",
                 Tags.of("method", method));
     }
 
@@ -170,7 +176,7 @@ public final class BrokerMetrics {
 
     private Counter rejections(String method, String reason) {
         return Counter.builder("argosy.refused")
-                .description("Calls the leader answered with something else than success")
+                .description("Requests that did not succeed (leader only)")
                 .tag("method", method)
                 .tag("reason", reason)
                 .register(registry);
@@ -195,25 +201,29 @@ public final class BrokerMetrics {
         for (RaftRole role : RaftRole.values()) {
             gauge(
                     "argosy.raft.role",
-                    "1 for the role this replica has",
+                    "1 for the replica's current Raft role",
                     Tags.of("role", role.name().toLowerCase(Locale.ROOT)),
                     () -> status.get().role() == role ? 1 : 0);
         }
-        gauge("argosy.raft.leader", "1 if this replica leads", status, now -> now.leading() ? 1 : 0);
+        gauge("argosy.raft.leader", "1 if this replica is the leader", status, now -> now.leading() ? 1 : 0);
         gauge(
                 "argosy.raft.leader.known",
-                "1 if this replica knows the leader",
+                "1 if this replica knows the current leader",
                 status,
                 now -> now.leader().isPresent() ? 1 : 0);
-        gauge("argosy.raft.term", "Current term", status, RaftStatus::term);
-        gauge("argosy.raft.first.index", "First index of the log", status, RaftStatus::firstIndex);
-        gauge("argosy.raft.last.index", "Last index of the log", status, RaftStatus::lastIndex);
-        gauge("argosy.raft.commit.index", "Commit index", status, RaftStatus::commitIndex);
-        gauge("argosy.raft.applied.index", "Applied index", status, RaftStatus::appliedIndex);
+        gauge("argosy.raft.term", "Current Raft term", status, RaftStatus::term);
+        gauge("argosy.raft.first.index", "Index of the first entry in the log", status, RaftStatus::firstIndex);
+        gauge("argosy.raft.last.index", "Index of the last entry in the log", status, RaftStatus::lastIndex);
+        gauge("argosy.raft.commit.index", "Index of the last committed entry", status, RaftStatus::commitIndex);
+        gauge(
+                "argosy.raft.applied.index",
+                "Index of the last entry applied to the state store",
+                status,
+                RaftStatus::appliedIndex);
         gauge("argosy.log.bytes", "Size of the log on disk", status, RaftStatus::logBytes);
         gauge(
                 "argosy.log.damaged.ranges",
-                "Ranges of entries that fail their checksum",
+                "Ranges of log entries that fail their checksum",
                 status,
                 now -> now.damage().size());
         gauge(
@@ -223,7 +233,7 @@ public final class BrokerMetrics {
                 now -> now.diskSlow() ? 1 : 0);
         gauge(
                 "argosy.log.disk.full",
-                "1 while new entries have no room: the disk is full, or the log as large as it may be",
+                "1 while new entries are rejected because the disk is full or the log has reached its size limit",
                 status,
                 now -> now.diskFull() ? 1 : 0);
         return new PeerMetrics(registry, status, peers, nanoClock);
@@ -233,7 +243,8 @@ public final class BrokerMetrics {
     public void clock(Supplier<MajorityWallClock.ClockSkew> standing) {
         gauge(
                 "argosy.clock.ahead.seconds",
-                "How far this machine's clock is ahead of those of most replicas; below 0 if it is behind",
+                "How far this machine's clock is ahead of the majority of replicas, or of the only other replica"
+                        + " that responds; negative if it is behind",
                 () -> standing.get().aheadMillis() / 1000.0);
     }
 
@@ -243,12 +254,12 @@ public final class BrokerMetrics {
         for (String nameServer : nameServers) {
             gauge(
                     "argosy.registration.accepted",
-                    "1 while the name server sends clients to this replica",
+                    "1 while the name server includes this replica in its routes",
                     Tags.of("name_server", nameServer),
                     () -> accepts.test(nameServer) ? 1 : 0);
             gauge(
                     "argosy.registration.secret.refused",
-                    "1 while the name server refuses the cluster secret of this replica",
+                    "1 while the name server rejects the cluster secret of this replica",
                     Tags.of("name_server", nameServer),
                     () -> rejectsSecret.test(nameServer) ? 1 : 0);
         }
@@ -256,35 +267,36 @@ public final class BrokerMetrics {
 
     /** Registers the metrics of the scrubber, which verifies all stored files. */
     public void scrub(Supplier<ScrubStatus> status) {
-        gauge("argosy.scrub.running", "1 while all files at rest are being read", status, now -> now.running() ? 1 : 0);
+        gauge(
+                "argosy.scrub.running",
+                "1 while a scrub (a checksum verification of all files) is running",
+                status,
+                now -> now.running() ? 1 : 0);
         gauge(
                 "argosy.scrub.progress.ratio",
-                "How much of them the reading under way, or the last one, has read",
+                "Fraction of the data that the running scrub has verified",
                 () -> status.get().totalBytes() == 0
                         ? 1
                         : (double) status.get().doneBytes() / status.get().totalBytes());
-        total(
-                "argosy.scrub.finished",
-                "Readings that came to their end",
-                () -> status.get().finished());
+        total("argosy.scrub.finished", "Completed scrubs", () -> status.get().finished());
         total(
                 "argosy.scrub.damaged",
-                "Places found to be damaged",
+                "Corrupt locations found",
                 () -> status.get().corrupt());
         total(
                 "argosy.scrub.repaired",
-                "Damaged places that are whole again",
+                "Corrupt locations repaired",
                 () -> status.get().repaired());
         gauge(
                 "argosy.scrub.open",
-                "Places that are damaged now",
+                "Corrupt locations not repaired yet",
                 status,
                 now -> now.open().size());
     }
 
     /** Registers the gauge for the free space on the data directory's file system. */
     public void disk(Path dataFolder) {
-        gauge("argosy.disk.free.ratio", "Free share of the file system that holds the data folder", () -> {
+        gauge("argosy.disk.free.ratio", "Free fraction of the file system that holds the data directory", () -> {
             // For an inaccessible directory both values are 0, so the gauge reports NaN.
             File folder = dataFolder.toFile();
             return (double) folder.getUsableSpace() / folder.getTotalSpace();
@@ -311,17 +323,21 @@ public final class BrokerMetrics {
     public void waiting(PendingMessageTable waiting, BooleanSupplier leading, InstantSource clock) {
         gauge(
                 "argosy.waiting.messages",
-                "Messages that wait for their time or for the end of their transaction",
+                "Delayed messages that are not due yet, plus messages of open transactions",
                 () -> waiting.totals().messages());
-        gauge("argosy.waiting.bytes", "Their bytes", () -> waiting.totals().bytes());
+        gauge(
+                "argosy.waiting.bytes",
+                "Total size of pending messages: delayed messages that are not yet due, and messages in open"
+                        + " transactions",
+                () -> waiting.totals().bytes());
         OverdueMessageGauges issue = new OverdueMessageGauges(waiting, clock);
         gauge(
                 "argosy.waiting.overdue.seconds",
-                "How long ago the time of a message came that still waits, on the leader",
+                "How long the most overdue delayed message has been waiting past its delivery time (leader only)",
                 () -> leading.getAsBoolean() ? issue.overdueSeconds() : 0);
         gauge(
                 "argosy.transactions.parked",
-                "Transactions that have not ended after all questions to their producers, on the leader; counted up to "
+                "Transactions that are still open after all status checks (leader only), counted up to "
                         + OverdueMessageGauges.PARKED_MAX,
                 () -> leading.getAsBoolean() ? issue.parked() : 0);
     }
@@ -331,11 +347,14 @@ public final class BrokerMetrics {
         for (LeaderMemoryBudget.Use use : LeaderMemoryBudget.Use.values()) {
             gauge(
                     "argosy.working.memory.bytes",
-                    "Heap taken by what clients hold and backlogs contain, estimated",
+                    "Estimated heap used to track in-flight messages and backlogs",
                     Tags.of("use", use.label()),
                     () -> memory.of(use).bytes());
         }
-        gauge("argosy.working.memory.bytes.max", "How much of it there may be in all", memory::maxBytes);
+        gauge(
+                "argosy.working.memory.bytes.max",
+                "Limit for all uses of working memory together: a quarter of the heap",
+                memory::maxBytes);
     }
 
     /** Returns the current values of the gauges that alert rules use, so that admin tools can show the same values. */

@@ -69,34 +69,38 @@ public final class ConsumerGroupMetrics {
     ConsumerGroupMetrics(MeterRegistry registry, Sources sources) {
         this.sources = sources;
         this.lag = MultiGauge.builder("argosy.group.lag.messages")
-                .description("Messages that the group has not acknowledged")
+                .description("Messages that the consumer group has not acknowledged")
                 .register(registry);
         this.lagSeconds = MultiGauge.builder("argosy.group.lag.seconds")
-                .description("Age of the oldest message that the group has not acknowledged")
+                .description("Age of the oldest message that the consumer group has not acknowledged")
                 .register(registry);
         this.inFlight = MultiGauge.builder("argosy.group.inflight")
-                .description("Messages handed out and not acknowledged")
+                .description("Messages delivered to the consumer group and not acknowledged yet")
                 .register(registry);
         this.allFail = MultiGauge.builder("argosy.group.all.fail")
-                .description("1 while everything fails that the group gets of the topic, and it waits")
+                .description(
+                        "1 while the consumer group is backing off because all its messages of the topic fail (leader"
+                                + " only)")
                 .register(registry);
         this.paused = MultiGauge.builder("argosy.group.paused")
-                .description("1 while the group is paused, and gets no messages")
+                .description("1 while the consumer group is paused")
                 .register(registry);
         this.filterRejected = MultiGauge.builder("argosy.group.filter.refused")
-                .description("1 while a consumer of the group gets nothing of a topic, because its filter is refused")
+                .description(
+                        "1 while a consumer of the group receives nothing from a topic because its filter was rejected")
                 .register(registry);
         // This counter keeps its highest value, because Prometheus would interpret a decrease as a process restart.
         this.deletedUnread = new TaggedCounterFamily(
                 registry,
                 "argosy.group.deleted.unread",
-                "Messages that were deleted before the group had read them",
+                "Messages deleted before the consumer group read them, because their retention period ended or"
+                        + " the log was full",
                 Math::max);
         // This counter follows the current total, so it decreases if the dead-letter topic is deleted.
         this.deadLetters = new TaggedCounterFamily(
                 registry,
                 "argosy.group.dead.letters",
-                "Messages of the group that became dead letters",
+                "Messages moved to the dead-letter queue of the consumer group",
                 (before, now) -> now);
         Gauge.builder("argosy.group.omitted", leftOut, AtomicInteger::get)
                 .description("Consumer groups without metrics of their own, because there are more than 10,000 pairs of"

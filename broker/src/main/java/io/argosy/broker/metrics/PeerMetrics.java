@@ -77,17 +77,17 @@ final class PeerMetrics implements Runnable {
         return List.of(
                 gauge(
                         "argosy.raft.follower.lag.entries",
-                        "Entries a follower lacks, on the leader",
+                        "Entries that the follower has not replicated yet (leader only)",
                         peer,
                         now -> known(now, peer, p -> Math.max(0, now.lastIndex() - p.matchIndex()))),
                 gauge(
                         "argosy.raft.follower.lag.seconds",
-                        "How long ago the log ended where the follower's copy ends, on the leader",
+                        "Replication lag of the follower in time (leader only)",
                         peer,
                         now -> followerLag.seconds(now, peer, nanoClock.getAsLong())),
                 gauge(
                         "argosy.raft.peer.reachable",
-                        "1 if the peer answers, on the leader",
+                        "1 if the follower responds (leader only)",
                         peer,
                         now -> known(now, peer, p -> p.reachable() ? 1 : 0)));
     }

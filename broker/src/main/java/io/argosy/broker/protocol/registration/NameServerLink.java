@@ -98,7 +98,7 @@ final class NameServerLink {
      */
     void sendChanges(TopicChangeHistory history, GroupFence fence) {
         attempt.filter(current -> current.versionsInFlight.isEmpty())
-.ifPresent(current -> current.reportChanges(history, fence));
+                .ifPresent(current -> current.reportChanges(history, fence));
     }
 
     /** Makes the next registration update contain all topics and replicas, instead of only the changes. */

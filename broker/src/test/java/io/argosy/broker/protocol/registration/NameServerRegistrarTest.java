@@ -231,7 +231,8 @@ final class NameServerRegistrarTest {
         heartbeat = Duration.ofHours(1);
         NameServer server = nameServer(0);
         NameServerRegistrar registrar = registrar(server.address());
-        await().atMost(Duration.ofSeconds(60)).until(() -> registrar.isAcceptedBy(server.address().toString()));
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> registrar.isAcceptedBy(server.address().toString()));
 
         for (int i = 0; i < 1000; i++) {
             topics.create("t" + i);
@@ -272,8 +273,7 @@ final class NameServerRegistrarTest {
     private NameServerRegistrar registrar(
             Supplier<Optional<ReportedRaftState>> who, int clientPort, String dataFolder, HostPort... nameServers) {
         NameServerRegistrar registrar = new NameServerRegistrar(
-                new RegistrarConfig(
-                        1, 4711, TopicCatalog.AutoCreate.DEFAULT, List.of(nameServers), heartbeat),
+                new RegistrarConfig(1, 4711, TopicCatalog.AutoCreate.DEFAULT, List.of(nameServers), heartbeat),
                 () -> List.of(ReplicaAddress.newBuilder()
                         .setReplicaId(1)
                         .setClientHost("127.0.0.1")

@@ -167,11 +167,20 @@ public final class ClientLimits {
     }
 
     public void describeTo(GaugeRegistry gauges) {
-        gauges.add("argosy.client.connections", "Connections of clients", connections::open);
-        gauges.add("argosy.client.connections.max", "How many there may be now", connections::max);
-        gauges.add("argosy.client.request.bytes", "Memory of requests that are not answered", requests::taken);
-        gauges.add("argosy.client.request.bytes.max", "How much it may be", requests::max);
-        gauges.add("argosy.client.answer.bytes", "Memory of answers that clients have not read", responses::taken);
-        gauges.add("argosy.client.answer.bytes.max", "How much it may be", responses::max);
+        gauges.add("argosy.client.connections", "Open client connections", connections::open);
+        gauges.add("argosy.client.connections.max", "Current limit on client connections", connections::max);
+        gauges.add("argosy.client.request.bytes", "Memory used by client requests that are in flight", requests::taken);
+        gauges.add(
+                "argosy.client.request.bytes.max",
+                "Memory limit for client requests in flight: an eighth of the heap",
+                requests::max);
+        gauges.add(
+                "argosy.client.answer.bytes",
+                "Memory used by responses that clients have not read yet",
+                responses::taken);
+        gauges.add(
+                "argosy.client.answer.bytes.max",
+                "Memory limit for unread responses: an eighth of the heap",
+                responses::max);
     }
 }

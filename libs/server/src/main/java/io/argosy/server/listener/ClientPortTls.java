@@ -198,11 +198,11 @@ public final class ClientPortTls {
     public void describeTo(GaugeRegistry gauges, InstantSource clock) {
         gauges.add(
                 "argosy.client.certificate.seconds",
-                "Until the certificate for clients ends",
+                "Time until the certificate of the client port expires; negative once it has expired",
                 () -> seconds(clock.instant(), active.end));
         gauges.add(
                 "argosy.client.certificate.renew.seconds",
-                "Until that certificate should have been replaced",
+                "Time until that certificate is due for renewal; negative once it is overdue",
                 () -> seconds(clock.instant(), active.renew));
     }
 

@@ -30,10 +30,10 @@ public final class ServerMetrics implements AutoCloseable {
      */
     public ServerMetrics(String component, String version) {
         Gauge.builder("argosy.up", () -> 1)
-                .description("1 as long as the process answers")
+                .description("Always 1 while the process responds")
                 .register(registry);
         Gauge.builder("argosy.build.info", () -> 1)
-                .description("Always 1; the labels tell what runs")
+                .description("Always 1; the labels identify the running software")
                 .tag("component", component)
                 .tag("version", version)
                 .tag("java", Runtime.version().toString())

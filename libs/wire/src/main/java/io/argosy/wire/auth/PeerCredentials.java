@@ -37,7 +37,10 @@ public final class PeerCredentials {
 
     /** Registers the gauge for the number of cluster secrets that this server accepts. */
     public void describeTo(GaugeRegistry gauges) {
-        gauges.add("argosy.cluster.secrets", "Cluster secrets that this server takes", secret::count);
+        gauges.add(
+                "argosy.cluster.secrets",
+                "Number of cluster secrets that the server accepts; 2 during a secret rotation",
+                secret::count);
     }
 
     /** Reloads the secret and certificate files if they have changed. Call this about once a second. */
