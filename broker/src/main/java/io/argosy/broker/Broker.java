@@ -184,7 +184,7 @@ public final class Broker implements AutoCloseable {
         metrics.gauge(
                 "argosy.topics.full",
                 "Topics that take no new messages, because they keep old ones for a group",
-                () -> layer.retention().fullTopics().size());
+                () -> layer.retention().gate().fullTopics().size());
     }
 
     /** Starts the periodic background tasks. */

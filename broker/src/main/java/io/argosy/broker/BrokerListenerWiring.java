@@ -114,6 +114,7 @@ final class BrokerListenerWiring {
         newerSettings = new TopicAndGroupSettingsSync(
                 new SettingsSynchronizer(topics, state.progress()),
                 () -> leadership.view().self() && state.features().isOn(Feature.SPREAD),
+                () -> state.features().isOn(Feature.RESERVES),
                 leading.proposals(),
                 otherGroups,
                 ground.clock);

@@ -70,6 +70,7 @@ public final class BrokerFixtures {
                 0,
                 0,
                 RetentionGracePeriod.NONE,
+                0,
                 0);
     }
 }

@@ -13,7 +13,10 @@ import io.argosy.broker.leader.publish.MessagePublisher;
 import io.argosy.broker.leader.publish.PublishTopicResolver;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.PreTrimPendingCopier;
+import io.argosy.broker.leader.retention.ReserveAllocator;
+import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.leader.timer.DelayedMessageAdmission;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
@@ -51,6 +54,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
 /** The replicated state of a broker on a group of one, with a clock that stands still. */
 public final class LeaderUnderTest {
@@ -111,6 +115,12 @@ public final class LeaderUnderTest {
     /** Does all its work on the calling thread. */
     public PreTrimPendingCopier keeping() {
         return new PreTrimPendingCopier(proposals, waiting, bodies, Runnable::run, clock);
+    }
+
+    /** Returns the allocator of the reserve pool for a log of the given capacity. */
+    public ReserveAllocator reserves(LogCapacity capacity, Predicate<String> expired) {
+        return new ReserveAllocator(
+                raft, state, new TopicBacklogs(state, expired, () -> 0), capacity, topicId -> 0, () -> 0);
     }
 
     /** Commits and applies the command. */

@@ -44,6 +44,7 @@ import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.retention.DeletedResourcePurger;
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.PreTrimPendingCopier;
+import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
@@ -136,6 +137,7 @@ public final class LeaderWiring {
     private final TopicBacklogs backlogs;
     private final UnreadDeletionMonitor deletedUnread;
     private final PendingMessageReader bodies;
+    private final ReserveAllocator reserves;
     private final LogRetention retention;
     private final Archiver archiver;
     private final FeatureLevelComponents upgrade;
@@ -237,13 +239,13 @@ public final class LeaderWiring {
         deletedUnread = new UnreadDeletionMonitor(
                 state.progress(), state.topics(), state.queues(), state.queues()::trims, dependencies.nanoClock);
         bodies = new PendingMessageReader(state.pending(), dependencies.log);
+        reserves = new ReserveAllocator(node, state, backlogs, dependencies.retention.room(), topicId -> 0, () -> 0);
         retention = new LogRetention(
                 node,
                 dependencies.log,
                 state,
                 proposer,
-                state.topics()::rejecting,
-                groupExpiry::isExpired,
+                reserves,
                 deletedUnread,
                 service::expire,
                 new PreTrimPendingCopier(proposer, state.pending(), bodies, dependencies.loops.workers(), clock),
@@ -284,7 +286,7 @@ public final class LeaderWiring {
                 dependencies.topicDefaults.retention(),
                 dependencies.otherGroups,
                 () -> state.features().isOn(Feature.SPREAD),
-                retention,
+                retention.gate(),
                 clock);
         transactionEnds = new TransactionResolver(
                 dependencies.group, proposer, state.pending(), bodies, clock, dependencies.loops.workers());
@@ -301,7 +303,7 @@ public final class LeaderWiring {
         queueLocks = new QueueLockTable(uses, leadership, dependencies.timers, members.published());
         ensureTopic = new ProducerTopicCreator(topicResolver);
         deadLetters = new RemotingDeadLetterWriter(
-                uses, state.topics(), proposer, retention, dependencies.topicDefaults.retention(), clock);
+                uses, state.topics(), proposer, retention.gate(), dependencies.topicDefaults.retention(), clock);
         leadership.onChange(() -> {
             if (leadership.view().self()) {
                 clients.beganToLead();
@@ -358,6 +360,7 @@ public final class LeaderWiring {
         upgrade.rise().check(featureLevel);
         groupExpiry.check();
         deletionsDue.check();
+        reserves.refreshIfDue(leadership.view().self(), dependencies.nanoClock.getAsLong());
         if (leadership.view().self()) {
             offsetConsumers.record();
             consumerRecorder.flush();
@@ -534,6 +537,10 @@ public final class LeaderWiring {
      */
     public PendingMessageReader bodies() {
         return bodies;
+    }
+
+    public ReserveAllocator reserves() {
+        return reserves;
     }
 
     public LogRetention retention() {

@@ -571,7 +571,7 @@ final class UndoTest {
         other.commit(new CreateTopic(NOW, "orders", 1, DAYS));
         keepFor(Duration.ofHours(1), 0);
         ByteBuffer copy = new SettingsSynchronizer(leader.topics, leader.progress)
-                .page("")
+                .page("", false)
                 .copies()
                 .get(0)
                 .encode();

@@ -31,11 +31,21 @@ public interface LogCapacity {
         return "disk full: free space where this replica runs, or raise its raft.maxBytes";
     }
 
+    /** Returns whether the limit is configured, instead of following the free disk space. */
+    default boolean isFixed() {
+        return false;
+    }
+
     static LogCapacity fixed(long logBytesMax) {
         return new LogCapacity() {
             @Override
             public long logBytesMax(long logBytes, long spareBytes) {
                 return logBytesMax;
+            }
+
+            @Override
+            public boolean isFixed() {
+                return true;
             }
 
             @Override

@@ -1,7 +1,6 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.leader.core.CommandProposer;
-import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.backup.BackupState;
@@ -12,7 +11,6 @@ import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicTable.RetentionRange;
-import io.argosy.broker.state.topic.TopicView;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode;
@@ -24,8 +22,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>While backup is on, a trim stops at the last entry that is known to be in the backup. Only a trim by size at the
  * hard threshold goes further, so that sends never wait for the backup. Applying that trim records a gap.
  */
-public final class LogRetention implements WriteGate {
+public final class LogRetention {
 
     private static final Logger log = LoggerFactory.getLogger(LogRetention.class);
 
@@ -58,12 +54,6 @@ public final class LogRetention implements WriteGate {
      * fills the disk only temporarily.
      */
     private static final double ONE_TRIM_MAX = 0.5;
-
-    /**
-     * Sends are rejected once the log's size reaches a threshold. To avoid flapping, they are accepted again only when
-     * the size is this far below it. The value is a fraction of the log's capacity.
-     */
-    private static final double REOPEN_MARGIN = 0.02;
 
     /**
      * Before old log entries are deleted, their delayed and uncommitted transactional messages are copied to the state
@@ -86,7 +76,8 @@ public final class LogRetention implements WriteGate {
     private final QueueIndex queues;
     private final TopicTable topics;
     private final BackupTable backup;
-    private final TrimBlockerFinder holds;
+    private final ReserveAllocator reserves;
+    private final LogSpaceGate gate;
     private final UnackedTrimLossFinder attempted;
     private final PreTrimHook lastChance;
     private final PreTrimPendingCopier keeping;
@@ -94,8 +85,6 @@ public final class LogRetention implements WriteGate {
     private final RetentionConfig config;
     private final InstantSource clock;
 
-    private volatile Optional<String> closed = Optional.empty();
-    private volatile List<WriteBlockedTopic> full = List.of();
     private volatile boolean proposing;
     private volatile boolean waitingForBackup;
     /**
@@ -123,9 +112,7 @@ public final class LogRetention implements WriteGate {
     /**
      * Creates the retention logic of one replica.
      *
-     * @param refusing supplies the topics that reject new messages when the log is full, instead of deleting unread
-     *     ones
-     * @param expired tests whether a consumer group is unused, so that no topic retains messages for it
+     * @param reserves decides which unread messages survive a trim by size
      * @param lastChance runs before a log trim, to dead-letter the delivered but unacknowledged messages that it would
      *     delete
      * @param keeping runs before a log trim, to copy delayed and uncommitted transactional messages to the state store
@@ -135,8 +122,7 @@ public final class LogRetention implements WriteGate {
             MessageLog messageLog,
             ReplicatedState state,
             CommandProposer proposals,
-            Supplier<List<TopicView>> refusing,
-            Predicate<String> expired,
+            ReserveAllocator reserves,
             UnreadDeletionMonitor deletedUnread,
             PreTrimHook lastChance,
             PreTrimPendingCopier keeping,
@@ -149,7 +135,8 @@ public final class LogRetention implements WriteGate {
         this.queues = state.queues();
         this.topics = state.topics();
         this.backup = state.backup();
-        this.holds = new TrimBlockerFinder(state.progress(), queues, refusing, expired);
+        this.reserves = reserves;
+        this.gate = new LogSpaceGate(raft, config);
         this.attempted = new UnackedTrimLossFinder(state.progress(), queues);
         this.lastChance = lastChance;
         this.keeping = keeping;
@@ -158,28 +145,9 @@ public final class LogRetention implements WriteGate {
         this.clock = clock;
     }
 
-    @Override
-    public Optional<String> closed() {
-        return closed.map(reason -> full.stream()
-                .findFirst()
-                .map(inTheWay -> reason + "; " + inTheWay.reason())
-                .orElse(reason));
-    }
-
-    @Override
-    public Optional<String> closed(TopicView topic) {
-        List<WriteBlockedTopic> now = full;
-        return now.isEmpty()
-                ? Optional.empty()
-                : now.stream()
-                        .filter(each -> each.topic().topicId() == topic.topicId())
-                        .map(WriteBlockedTopic::reason)
-                        .findFirst();
-    }
-
-    /** Returns the topics that currently reject new messages. Only the leader knows them. Callable from any thread. */
-    public List<WriteBlockedTopic> fullTopics() {
-        return full;
+    /** Returns the gate that rejects sends for lack of space. */
+    public LogSpaceGate gate() {
+        return gate;
     }
 
     /**
@@ -210,10 +178,10 @@ public final class LogRetention implements WriteGate {
         double share = (double) status.logBytes() / logBytesMax;
         checkBytes = (long) (CHECK_SHARE * logBytesMax);
         shortOfSpace = share >= config.trimShare();
-        watch(status, share, logBytesMax);
+        gate.logMeasured(status.logBytes(), logBytesMax);
         dropping = dropTrimmed(status, share);
         if (!status.leading() || !shortOfSpace) {
-            full(List.of());
+            gate.noTrimDue();
         }
         waitingForBackup = false;
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
@@ -266,19 +234,6 @@ public final class LogRetention implements WriteGate {
         return waitingForBackup;
     }
 
-    private void watch(RaftStatus status, double share, long logBytesMax) {
-        if (closed.isEmpty() && share >= config.rejectShare()) {
-            closed = Optional.of(config.room().limit() + ". The log has " + status.logBytes() + " bytes; at "
-                    + (long) (config.rejectShare() * logBytesMax) + ", messages to all topics are rejected");
-            raft.setRejectsWrites(true);
-            log.error("messages are rejected, the log is full bytes={} max={}", status.logBytes(), logBytesMax);
-        } else if (closed.isPresent() && share < config.rejectShare() - REOPEN_MARGIN) {
-            closed = Optional.empty();
-            raft.setRejectsWrites(false);
-            log.info("messages are accepted again bytes={} max={}", status.logBytes(), logBytesMax);
-        }
-    }
-
     /**
      * Deletes the log segment files that are no longer needed. Retention must have expired all their entries, and the
      * state store must have flushed their effects. If space is short, flushes the state store first.
@@ -309,7 +264,7 @@ public final class LogRetention implements WriteGate {
         if (share >= config.trimShare()) {
             long wanted = bySize(status, share, logBytesMax);
             waitingForBackup = wanted > archivedIndex;
-            bySize = withoutUnread(share >= config.trimHardShare() ? wanted : Math.min(wanted, archivedIndex));
+            bySize = withoutUnread(share >= config.trimHardShare() ? wanted : Math.min(wanted, archivedIndex), share);
         }
         long byAge = ageIsDue || stoppedShort ? Math.min(byAge(status, now), archivedIndex) : 0;
         stoppedShort = false;
@@ -360,28 +315,14 @@ public final class LogRetention implements WriteGate {
      * Limits the deletion of old log entries, so that topics that must keep unread messages lose none. Returns the
      * lowered index. The topics that block the deletion start to reject sends.
      */
-    private long withoutUnread(long upToIndex) {
-        List<WriteBlockedTopic> inTheWay = holds.upTo(upToIndex);
-        full(inTheWay);
-        return inTheWay.isEmpty()
+    private long withoutUnread(long upToIndex, double share) {
+        ReserveAllocation allocation = reserves.refresh();
+        List<TopicBacklog> blockers =
+                allocation.planTrim(Math.max(upToIndex, queues.trimIndex())).blockers();
+        gate.trimPlanned(blockers, allocation.reservedBytes() > 0, share);
+        return blockers.isEmpty()
                 ? upToIndex
-                : Math.min(upToIndex, inTheWay.get(0).logIndex() - 1);
-    }
-
-    private void full(List<WriteBlockedTopic> now) {
-        List<WriteBlockedTopic> before = full;
-        full = now;
-        now.stream().filter(topic -> !isAmong(before, topic)).forEach(topic -> log.warn("{}", topic.reason()));
-        before.stream()
-                .filter(topic -> !isAmong(now, topic))
-                .forEach(topic -> log.info(
-                        "the topic accepts messages again topic={}",
-                        topic.topic().name()));
-    }
-
-    private static boolean isAmong(List<WriteBlockedTopic> topics, WriteBlockedTopic topic) {
-        return topics.stream()
-                .anyMatch(each -> each.topic().topicId() == topic.topic().topicId());
+                : Math.min(upToIndex, blockers.get(0).oldestUnreadLogIndex() - 1);
     }
 
     private void propose(long nowMillis, long upToIndex, double share) {
@@ -390,7 +331,7 @@ public final class LogRetention implements WriteGate {
         // space is reserved for acknowledgements and the trim itself.
         lastChance.beforeTrim(
                 attempted.deletedBy(upToIndex, nowMillis),
-                () -> closed.isPresent(),
+                () -> gate.closed().isPresent(),
                 () -> trim(nowMillis, upToIndex, share));
     }
 

@@ -35,6 +35,11 @@ public final class LogSizeLimit implements LogCapacity {
     }
 
     @Override
+    public boolean isFixed() {
+        return capacityWith(maxBytes).isFixed();
+    }
+
+    @Override
     public String limit() {
         return capacityWith(maxBytes).limit();
     }

@@ -2,21 +2,28 @@ package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.wire.name.ShellQuoting;
+import java.util.Optional;
 
 /**
- * A topic that currently rejects new messages. The log needs space, but the topic is configured to keep messages that a
- * consumer group has not read.
+ * A topic that currently rejects new messages, because it is configured to keep its unread messages.
  *
- * @param group the slowest consumer group
- * @param logIndex the index of the log entry with that consumer group's oldest unread message
+ * @param group the slowest consumer group; empty if the topic has none
+ * @param reserveFull whether the unread messages fill the topic's reserve; otherwise they block a trim of the log
  */
-public record WriteBlockedTopic(TopicView topic, String group, long logIndex) {
+public record WriteBlockedTopic(TopicView topic, Optional<String> group, boolean reserveFull) {
 
     /** Returns the error text for producers and the broker log. */
     String reason() {
-        return "topic " + topic.name()
-                + " rejects new messages: the log needs free space, but the topic retains old messages that group "
-                + group + " has not read; start more consumers of " + group + ", and run 'argosy group describe "
-                + ShellQuoting.quoteLast(group) + "' to see its lag";
+        String rejects = "topic " + topic.name() + " rejects new messages: ";
+        String unread = group.map(name -> "group " + name + " has not read").orElse("no consumer group has read");
+        String consumers = group.map(name -> "start more consumers of " + name + ", and run 'argosy group describe "
+                        + ShellQuoting.quoteLast(name) + "' to see its lag")
+                .orElse("start a consumer");
+        return reserveFull
+                ? rejects + "messages that " + unread + " fill its reserve of " + ByteSizes.format(topic.reserveBytes())
+                        + "; " + consumers + ", or raise the reserve with 'argosy topic alter --reserve SIZE "
+                        + ShellQuoting.quoteLast(topic.name()) + "'"
+                : rejects + "the log needs free space, but the topic retains old messages that " + unread + "; "
+                        + consumers;
     }
 }

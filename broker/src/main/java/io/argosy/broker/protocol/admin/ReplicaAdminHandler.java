@@ -153,9 +153,12 @@ final class ReplicaAdminHandler {
         dependencies
                 .leading()
                 .retention()
+                .gate()
                 .fullTopics()
-                .forEach(full -> response.addFullTopics(
-                        FullTopic.newBuilder().setTopic(full.topic().name()).setGroup(full.group())));
+                .forEach(full -> response.addFullTopics(FullTopic.newBuilder()
+                        .setTopic(full.topic().name())
+                        .setGroup(full.group().orElse(""))
+                        .setReserveBytes(full.reserveFull() ? full.topic().reserveBytes() : 0)));
     }
 
     private static String role(RaftStatus status) {

@@ -1,6 +1,7 @@
 package io.argosy.broker.protocol.admin;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.settings.SettingsSynchronizer;
 import io.argosy.proto.v1.ListChangedSettingsRequest;
 import io.argosy.proto.v1.ListChangedSettingsResponse;
@@ -26,11 +27,14 @@ final class SettingsSyncHandler {
     void list(ListChangedSettingsRequest request, AdminCall<ListChangedSettingsResponse> call) {
         SettingsSynchronizer settings = new SettingsSynchronizer(
                 dependencies.topics(), dependencies.state().progress());
+        boolean withReserves =
+                request.getWithReserves() && dependencies.state().features().isOn(Feature.RESERVES);
+        // The revision also changes when reserves begin to be included, so that the caller fetches them.
         ListChangedSettingsResponse.Builder response = ListChangedSettingsResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
-                .setRevision(process + settings.revision());
+                .setRevision(process + 2 * settings.revision() + (withReserves ? 1 : 0));
         if (request.getKnownRevision() != response.getRevision()) {
-            SettingsSynchronizer.Page page = settings.page(request.getAfter());
+            SettingsSynchronizer.Page page = settings.page(request.getAfter(), withReserves);
             page.copies().forEach(copy -> response.addCopies(ByteString.copyFrom(copy.encode())));
             response.setNext(page.next());
         }

@@ -33,6 +33,7 @@ public final class TopicAndGroupSettingsSync {
 
     private final SettingsSynchronizer own;
     private final BooleanSupplier copies;
+    private final BooleanSupplier reserves;
     private final CommandProposer proposer;
     private final BrokerGroupConnections links;
     private final InstantSource clock;
@@ -48,15 +49,18 @@ public final class TopicAndGroupSettingsSync {
      *
      * @param copies whether this replica may propose copied settings: it is the leader, and the feature level allows
      *     them
+     * @param reserves whether the feature level allows topics to have reserves
      */
     public TopicAndGroupSettingsSync(
             SettingsSynchronizer own,
             BooleanSupplier copies,
+            BooleanSupplier reserves,
             CommandProposer proposer,
             BrokerGroupConnections links,
             InstantSource clock) {
         this.own = own;
         this.copies = copies;
+        this.reserves = reserves;
         this.proposer = proposer;
         this.links = links;
         this.clock = clock;
@@ -126,6 +130,7 @@ public final class TopicAndGroupSettingsSync {
             ListChangedSettingsRequest request = ListChangedSettingsRequest.newBuilder()
                     .setKnownRevision(first && before.topicsVersion == topicsVersion ? before.revision : 0)
                     .setAfter(before.next)
+                    .setWithReserves(reserves.getAsBoolean())
                     .build();
             var unused = links.<ListChangedSettingsResponse>send(
                             address, (stub, answer) -> stub.listChangedSettings(request, answer))

@@ -11,6 +11,7 @@ import java.util.OptionalInt;
  * @param name the topic name, validated by the proposer
  * @param retention the minimum time for which messages are retained
  * @param changedMillis the modification time of the settings, see {@link SettingsTimestamp}; nonzero from feature level 9 on
+ * @param reserve the topic's reserve; present only from feature level 16 on
  */
 public record CreateTopic(
         long timestampMillis,
@@ -19,7 +20,8 @@ public record CreateTopic(
         Duration retention,
         FullLogPolicy whenFull,
         TopicType type,
-        long changedMillis)
+        long changedMillis,
+        Optional<TopicReserve> reserve)
         implements Command {
 
     public static final Duration RETENTION_DEFAULT = Duration.ofDays(3);
@@ -52,6 +54,18 @@ public record CreateTopic(
         this(timestampMillis, name, queueCount, retention, whenFull, type, 0);
     }
 
+    /** Creates the command for a topic without a reserve. */
+    public CreateTopic(
+            long timestampMillis,
+            String name,
+            int queueCount,
+            Duration retention,
+            FullLogPolicy whenFull,
+            TopicType type,
+            long changedMillis) {
+        this(timestampMillis, name, queueCount, retention, whenFull, type, changedMillis, Optional.empty());
+    }
+
     public CreateTopic {
         if (queueCount < 1 || queueCount > QUEUE_COUNT_MAX) {
             throw new IllegalArgumentException(
@@ -70,7 +84,10 @@ public record CreateTopic(
     @Override
     public ByteBuffer encode() {
         byte[] nameBytes = CommandStringCodec.encode(name);
-        boolean plain = whenFull == FullLogPolicy.DELETE_OLDEST && type == TopicType.NORMAL && changedMillis == 0;
+        boolean plain = whenFull == FullLogPolicy.DELETE_OLDEST
+                && type == TopicType.NORMAL
+                && changedMillis == 0
+                && reserve.isEmpty();
         byte[] settings = plain ? new byte[0] : settings().encode();
         ByteBuffer payload = CommandCodec.begin(
                 this, plain ? VERSION : VERSION_SETTINGS, 4 + 8 + nameBytes.length + settings.length);
@@ -80,13 +97,14 @@ public record CreateTopic(
 
     private TopicSettings settings() {
         return new TopicSettings(
-                Optional.of(whenFull).filter(value -> value != FullLogPolicy.DELETE_OLDEST),
-                Optional.empty(),
-                Optional.of(type).filter(value -> value != TopicType.NORMAL),
-                Optional.empty(),
-                OptionalInt.empty(),
-                OptionalInt.empty(),
-                changedMillis);
+                        Optional.of(whenFull).filter(value -> value != FullLogPolicy.DELETE_OLDEST),
+                        Optional.empty(),
+                        Optional.of(type).filter(value -> value != TopicType.NORMAL),
+                        Optional.empty(),
+                        OptionalInt.empty(),
+                        OptionalInt.empty(),
+                        changedMillis)
+                .withReserve(reserve);
     }
 
     /** @throws IllegalArgumentException if the bytes are not a CREATE_TOPIC command of a known version */
@@ -108,7 +126,8 @@ public record CreateTopic(
                             retention,
                             said.whenFull().orElse(FullLogPolicy.DELETE_OLDEST),
                             said.type().orElse(TopicType.NORMAL),
-                            said.changedMillis());
+                            said.changedMillis(),
+                            said.reserve());
                 });
     }
 }

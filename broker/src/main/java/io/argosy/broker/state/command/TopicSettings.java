@@ -18,10 +18,11 @@ import java.util.OptionalInt;
  *  4  permission (1), {@link TopicPermission}
  *  5  queue count (4)
  *  6  number of queues that message groups are hashed over, if lower than the queue count (4)
- *  7  modification time of 1, 2 or 4 (8), {@link SettingsTimestamp}; from feature level 9 on
+ *  7  modification time of 1, 2, 4 or 10 (8), {@link SettingsTimestamp}; from feature level 9 on
  *  8  in rows only: restore deadline of a soft-deleted topic (8); from feature level 9 on
  *  9  end of the grace period (8) and the previous, longer retention (8), {@link RetentionGracePeriod};
  *     from feature level 9 on
+ * 10  reserve (8) and its limits for the pool (8) and the namespace (8), {@link TopicReserve}; from feature level 16 on
  * </pre>
  * An unknown id stops the replica, so no id is written before all replicas support it.
  */
@@ -34,7 +35,8 @@ public record TopicSettings(
         OptionalInt groupQueues,
         long changedMillis,
         long deletedUntilMillis,
-        RetentionGracePeriod oldRetention) {
+        RetentionGracePeriod oldRetention,
+        Optional<TopicReserve> reserve) {
 
     private static final byte WHEN_FULL = 1;
     private static final byte RETENTION = 2;
@@ -45,13 +47,21 @@ public record TopicSettings(
     private static final byte CHANGED = 7;
     private static final byte DELETED = 8;
     private static final byte OLD_RETENTION = 9;
-    private static final int BYTES_MAX = 96;
+    private static final byte RESERVE = 10;
+    private static final int BYTES_MAX = 128;
 
-    /** Orders settings by modification time. On a tie, the longer retention wins. */
+    /**
+     * Orders settings by modification time. On a tie, the longer retention wins. The reserve is compared last, so that
+     * the order of settings without a reserve is the same as in versions that have no reserves.
+     */
     private static final Comparator<TopicSettings> NEWER = Comparator.comparingLong(TopicSettings::changedMillis)
             .thenComparing(settings -> settings.retention.orElse(Duration.ZERO))
             .thenComparing(
-                    settings -> settings.withGrace(RetentionGracePeriod.NONE).encode(), Arrays::compare);
+                    settings -> settings.withGrace(RetentionGracePeriod.NONE)
+                            .withReserve(Optional.empty())
+                            .encode(),
+                    Arrays::compare)
+            .thenComparingLong(settings -> settings.reserveBytesOr(0));
 
     /** Creates settings without a grace period, so that even a shortened retention applies immediately. */
     public TopicSettings(
@@ -71,7 +81,8 @@ public record TopicSettings(
                 groupQueues,
                 changedMillis,
                 0,
-                RetentionGracePeriod.NONE);
+                RetentionGracePeriod.NONE,
+                Optional.empty());
     }
 
     /** Creates settings without a modification time. */
@@ -96,6 +107,7 @@ public record TopicSettings(
                 && groupQueues.isEmpty()
                 && changedMillis == 0
                 && deletedUntilMillis == 0
+                && reserve.isEmpty()
                 && oldRetention.equals(RetentionGracePeriod.NONE);
     }
 
@@ -110,26 +122,56 @@ public record TopicSettings(
                 groupQueues,
                 millis,
                 deletedUntilMillis,
-                oldRetention);
+                oldRetention,
+                reserve);
     }
 
     /** Returns these settings with a grace period during which the previous retention still applies. */
     public TopicSettings withGrace(RetentionGracePeriod old) {
         return new TopicSettings(
-                whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, deletedUntilMillis, old);
+                whenFull,
+                retention,
+                type,
+                permission,
+                queueCount,
+                groupQueues,
+                changedMillis,
+                deletedUntilMillis,
+                old,
+                reserve);
+    }
+
+    /** Returns these settings with another reserve. An empty value leaves the topic's reserve unchanged. */
+    public TopicSettings withReserve(Optional<TopicReserve> other) {
+        return new TopicSettings(
+                whenFull,
+                retention,
+                type,
+                permission,
+                queueCount,
+                groupQueues,
+                changedMillis,
+                deletedUntilMillis,
+                oldRetention,
+                other);
+    }
+
+    /** Returns the size of the reserve, or the given size if these settings do not specify one. */
+    public long reserveBytesOr(long unspecified) {
+        return reserve.map(TopicReserve::bytes).orElse(unspecified);
     }
 
     /**
-     * Returns whether these settings include the retention, the permission or the full-log policy. Those three are
-     * synchronized between the broker groups that host the topic.
+     * Returns whether these settings include the retention, the permission, the full-log policy or the reserve. Those
+     * four are synchronized between the broker groups that host the topic.
      */
     public boolean hasShared() {
-        return whenFull.isPresent() || retention.isPresent() || permission.isPresent();
+        return whenFull.isPresent() || retention.isPresent() || permission.isPresent() || reserve.isPresent();
     }
 
     /**
      * Returns whether these settings win over the given ones when broker groups synchronize a topic's settings. Both
-     * must contain exactly the synchronized attributes: retention, permission and full-log policy.
+     * must contain exactly the synchronized attributes: retention, permission, full-log policy and, optionally, reserve.
      */
     public boolean isNewerThan(TopicSettings other) {
         return NEWER.compare(this, other) > 0;
@@ -154,6 +196,10 @@ public record TopicSettings(
                     .putLong(oldRetention.untilMillis())
                     .putLong(oldRetention.retention().toMillis());
         }
+        reserve.ifPresent(value -> add(bytes, RESERVE, 24)
+                .putLong(value.bytes())
+                .putLong(value.poolBytes())
+                .putLong(value.namespaceBytes()));
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
@@ -177,6 +223,7 @@ public record TopicSettings(
         long changedMillis = 0;
         long deletedUntilMillis = 0;
         RetentionGracePeriod old = RetentionGracePeriod.NONE;
+        Optional<TopicReserve> reserve = Optional.empty();
         for (int left = source.get(); left > 0; left--) {
             byte id = source.get();
             int length = source.getShort();
@@ -198,11 +245,22 @@ public record TopicSettings(
                 deletedUntilMillis = source.getLong();
             } else if (id == OLD_RETENTION && length == 16) {
                 old = new RetentionGracePeriod(source.getLong(), Duration.ofMillis(source.getLong()));
+            } else if (id == RESERVE && length == 24) {
+                reserve = Optional.of(new TopicReserve(source.getLong(), source.getLong(), source.getLong()));
             } else {
                 throw new IllegalArgumentException("unknown setting " + id + " of a topic, " + length + " bytes");
             }
         }
         return new TopicSettings(
-                whenFull, retention, type, permission, queueCount, groupQueues, changedMillis, deletedUntilMillis, old);
+                whenFull,
+                retention,
+                type,
+                permission,
+                queueCount,
+                groupQueues,
+                changedMillis,
+                deletedUntilMillis,
+                old,
+                reserve);
     }
 }

@@ -48,15 +48,22 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
      * group.
      *
      * @param after the cursor from the previous page; empty for the first page
+     * @param withReserves whether to include the reserves of topics. Both broker groups must have feature level 16: a
+     *     lower one can neither read a reserve nor know that a topic has none
      */
-    public Page page(String after) {
+    public Page page(String after, boolean withReserves) {
         Stream<Map.Entry<String, Command>> ofGroups = groups.groups().stream()
                 .map(name -> new ConfigureConsumerGroup(0, name, groups.settings(name), true))
                 .filter(copy -> !copy.settings().equals(ConsumerGroupSettings.NONE))
                 .map(copy -> Map.entry("group " + copy.name(), copy));
         Stream<Map.Entry<String, Command>> ofTopics = topics.changed().stream()
-                .map(topic ->
-                        Map.entry("topic " + topic.name(), new ConfigureTopic(0, topic.name(), topic.shared(), true)));
+                .map(topic -> Map.entry(
+                        "topic " + topic.name(),
+                        new ConfigureTopic(
+                                0,
+                                topic.name(),
+                                withReserves ? topic.shared() : topic.shared().withReserve(Optional.empty()),
+                                true)));
         List<Map.Entry<String, Command>> page = Stream.concat(ofGroups, ofTopics)
                 .filter(entry -> entry.getKey().compareTo(after) > 0)
                 .limit(PAGE)

@@ -14,6 +14,15 @@ public sealed interface TopicCommandOutcome {
      */
     record TooManyQueues() implements TopicCommandOutcome {}
 
+    /**
+     * Nothing changed, because the reserve does not fit.
+     *
+     * @param namespace the namespace whose limit would be exceeded; empty if the limit is the reserve pool
+     * @param othersBytes the sum of the other reserves that count towards the limit
+     */
+    record ReserveTooLarge(long reserveBytes, String namespace, long limitBytes, long othersBytes)
+            implements TopicCommandOutcome {}
+
     /** The settings command was applied, and {@code topic} has the resulting settings. */
     record Altered(TopicView topic) implements TopicCommandOutcome {}
 

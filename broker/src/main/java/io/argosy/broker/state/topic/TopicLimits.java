@@ -17,6 +17,9 @@ public final class TopicLimits {
 
     public static final Duration RETENTION_MAX = Duration.ofDays(3660);
 
+    /** The largest reserve of a topic or namespace, which is also the largest size of the reserve pool. */
+    public static final long RESERVE_BYTES_MAX = 16L << 30;
+
     private TopicLimits() {}
 
     /** Validates a queue count and a retention, and returns an error message; empty if both are valid. */

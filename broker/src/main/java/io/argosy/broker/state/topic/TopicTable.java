@@ -13,6 +13,7 @@ import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.UndoWindow;
@@ -21,6 +22,7 @@ import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
 import io.argosy.raft.LogEntry;
+import io.argosy.wire.name.Namespaces;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -172,14 +174,40 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     /** The shortest and the longest retention among the topics. */
     public record RetentionRange(Duration shortest, Duration longest) {}
 
-    /**
-     * Returns the topics that are configured to reject new messages when the log is full, instead of deleting unread
-     * messages. Scans all topics.
-     */
-    public List<TopicView> rejecting() {
+    /** Returns the topics that have a reserve, in no particular order. Scans all topics. */
+    public List<TopicView> withReserve() {
         return byName.values().stream()
-                .filter(topic -> topic.whenFull() == FullLogPolicy.REFUSE)
+                .filter(topic -> topic.reserveBytes() > 0)
                 .toList();
+    }
+
+    /**
+     * Returns why a topic cannot have the reserve, or empty if it can. A reserve that is not raised always fits, so that
+     * an operator can lower reserves one by one after a limit has shrunk. Scans all topics.
+     *
+     * @param name the name of an existing or new topic
+     */
+    public Optional<TopicCommandOutcome> reserveProblem(String name, TopicReserve wanted) {
+        if (wanted.bytes() <= topic(name).map(TopicView::reserveBytes).orElse(0L)) {
+            return Optional.empty();
+        }
+        String namespace = Namespaces.prefixOf(name);
+        long inPool = 0;
+        long inNamespace = 0;
+        for (TopicView other : withReserve()) {
+            if (!other.name().equals(name)) {
+                inPool += other.reserveBytes();
+                inNamespace += Namespaces.prefixOf(other.name()).equals(namespace) ? other.reserveBytes() : 0;
+            }
+        }
+        // Report the limit that leaves less room.
+        var tightest = wanted.namespaceBytes() - inNamespace < wanted.poolBytes() - inPool
+                ? new TopicCommandOutcome.ReserveTooLarge(
+                        wanted.bytes(), namespace, wanted.namespaceBytes(), inNamespace)
+                : new TopicCommandOutcome.ReserveTooLarge(wanted.bytes(), "", wanted.poolBytes(), inPool);
+        return wanted.bytes() > tightest.limitBytes() - tightest.othersBytes()
+                ? Optional.of(tightest)
+                : Optional.empty();
     }
 
     @Override
@@ -352,18 +380,21 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     private TopicCommandOutcome create(CreateTopic command) {
-        return create(new TopicView(
-                command.name(),
-                nextId,
-                command.queueCount(),
-                command.retention(),
-                command.whenFull(),
-                command.type(),
-                TopicPermission.READ_WRITE,
-                0,
-                command.changedMillis(),
-                RetentionGracePeriod.NONE,
-                0));
+        return create(
+                new TopicView(
+                        command.name(),
+                        nextId,
+                        command.queueCount(),
+                        command.retention(),
+                        command.whenFull(),
+                        command.type(),
+                        TopicPermission.READ_WRITE,
+                        0,
+                        command.changedMillis(),
+                        RetentionGracePeriod.NONE,
+                        0,
+                        command.reserve().map(TopicReserve::bytes).orElse(0L)),
+                command.reserve());
     }
 
     private TopicCommandOutcome spread(ExtendTopicToBrokerGroup command, long entryTimeMillis) {
@@ -379,8 +410,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 0,
                 settings.changedMillis(),
                 RetentionGracePeriod.NONE,
-                0);
-        TopicCommandOutcome outcome = create(topic);
+                0,
+                settings.reserveBytesOr(0));
+        TopicCommandOutcome outcome = create(topic, settings.reserve());
         if (outcome instanceof TopicCommandOutcome.Created) {
             spreadListeners.forEach(listener ->
                     listener.created(topic.topicId(), topic.queueCount(), command.readers(), entryTimeMillis));
@@ -388,10 +420,14 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return outcome;
     }
 
-    private TopicCommandOutcome create(TopicView topic) {
+    private TopicCommandOutcome create(TopicView topic, Optional<TopicReserve> reserve) {
         TopicView existing = byName.get(topic.name());
         if (existing != null) {
             return new TopicCommandOutcome.Exists(existing);
+        }
+        Optional<TopicCommandOutcome> tooLarge = reserve.flatMap(wanted -> reserveProblem(topic.name(), wanted));
+        if (tooLarge.isPresent()) {
+            return tooLarge.get();
         }
         if (stage.current() == BrokerGroupStage.GONE || !freeCapacity(topic.queueCount())) {
             return new TopicCommandOutcome.TooManyQueues();
@@ -436,6 +472,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (command.copy() && !settings.isNewerThan(before.shared())) {
             return new TopicCommandOutcome.Altered(before);
         }
+        Optional<TopicCommandOutcome> tooLarge =
+                settings.reserve().flatMap(wanted -> reserveProblem(before.name(), wanted));
+        if (tooLarge.isPresent()) {
+            return tooLarge.get();
+        }
         long changedMillis = before.changedMillis();
         if (command.copy()) {
             changedMillis = settings.changedMillis();
@@ -459,7 +500,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 before.isFifo() && type == TopicType.FIFO ? groupQueues : 0,
                 changedMillis,
                 before.oldRetentionAfter(settings, entryTimeMillis),
-                0);
+                0,
+                settings.reserveBytesOr(before.reserveBytes()));
         if (more > 0) {
             queues += more;
             // Let other parts of the state machine, such as the queue index, prepare for the new queues before readers
@@ -632,7 +674,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 topic.groupQueues() == 0 ? OptionalInt.empty() : OptionalInt.of(topic.groupQueues()),
                 topic.changedMillis(),
                 topic.deletedUntilMillis(),
-                topic.oldRetention());
+                topic.oldRetention(),
+                Optional.of(topic.reserveBytes()).filter(bytes -> bytes > 0).map(TopicReserve::unchecked));
     }
 
     private static TopicView decode(int topicId, byte[] value) {
@@ -656,6 +699,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.map(said -> said.groupQueues().orElse(0)).orElse(0),
                 settings.map(TopicSettings::changedMillis).orElse(0L),
                 settings.map(TopicSettings::oldRetention).orElse(RetentionGracePeriod.NONE),
-                settings.map(TopicSettings::deletedUntilMillis).orElse(0L));
+                settings.map(TopicSettings::deletedUntilMillis).orElse(0L),
+                settings.map(said -> said.reserveBytesOr(0)).orElse(0L));
     }
 }

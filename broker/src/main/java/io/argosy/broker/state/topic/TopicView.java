@@ -3,6 +3,7 @@ package io.argosy.broker.state.topic;
 import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.wire.batch.MessageGroupPartitioner;
@@ -22,6 +23,7 @@ import java.util.OptionalInt;
  *     {@link io.argosy.broker.state.command.SettingsTimestamp}
  * @param oldRetention the previous retention, which applies for a grace period after the retention was shortened
  * @param deletedUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
+ * @param reserveBytes the part of the reserve pool that is set aside for the topic's unread messages; 0 if none
  */
 public record TopicView(
         String name,
@@ -34,18 +36,25 @@ public record TopicView(
         int groupQueues,
         long changedMillis,
         RetentionGracePeriod oldRetention,
-        long deletedUntilMillis) {
+        long deletedUntilMillis,
+        long reserveBytes) {
 
     /** Returns the settings that are synchronized between all broker groups that host the topic. */
     public TopicSettings shared() {
         return new TopicSettings(
-                Optional.of(whenFull),
-                Optional.of(retention),
-                Optional.empty(),
-                Optional.of(permission),
-                OptionalInt.empty(),
-                OptionalInt.empty(),
-                changedMillis);
+                        Optional.of(whenFull),
+                        Optional.of(retention),
+                        Optional.empty(),
+                        Optional.of(permission),
+                        OptionalInt.empty(),
+                        OptionalInt.empty(),
+                        changedMillis)
+                .withReserve(Optional.of(TopicReserve.unchecked(reserveBytes)));
+    }
+
+    /** Returns whether sends are rejected once the topic's unread messages fill its reserve. */
+    public boolean rejectsAtReserve() {
+        return whenFull == FullLogPolicy.REFUSE && reserveBytes > 0 && !isDeleted();
     }
 
     /**
@@ -96,7 +105,8 @@ public record TopicView(
                 groupQueues,
                 changed,
                 oldRetention,
-                deletedUntil);
+                deletedUntil,
+                reserveBytes);
     }
 
     public boolean hasQueue(int queueId) {

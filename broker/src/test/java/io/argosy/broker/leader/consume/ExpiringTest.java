@@ -34,8 +34,7 @@ class ExpiringTest extends ConsumersOfAGroup {
                 leader.messageLog,
                 leader.state,
                 leader.proposals,
-                List::of,
-                group -> false,
+                leader.reserves(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
                 new UnreadDeletionMonitor(
                         leader.progress, leader.topics, leader.queues, leader.queues::trims, loop::nanoTime),
                 consuming::expire,

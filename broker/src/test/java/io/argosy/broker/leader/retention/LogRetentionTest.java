@@ -15,6 +15,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConfigureBackup;
 import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.PendingReleaseCondition;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
@@ -22,6 +23,7 @@ import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.command.StorePendingMessages;
+import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.pending.PendingMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
@@ -66,8 +68,7 @@ class LogRetentionTest {
                 leader.messageLog,
                 leader.state,
                 leader.proposals,
-                () -> leader.topics.topic("kept").stream().toList(),
-                expired::contains,
+                leader.reserves(room, expired::contains),
                 deletedUnread,
                 (deleted, full, then) -> then.run(),
                 leader.keeping(),
@@ -93,7 +94,13 @@ class LogRetentionTest {
     }
 
     private void createTopic(String name, Duration retention) {
-        leader.commit(new CreateTopic(leader.nowMillis.get(), name, 1, retention));
+        leader.commit(new CreateTopic(
+                leader.nowMillis.get(),
+                name,
+                1,
+                retention,
+                name.equals("kept") ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST,
+                TopicType.NORMAL));
     }
 
     private void pass(Duration time) {
@@ -154,7 +161,7 @@ class LogRetentionTest {
                 retention.check();
                 checks++;
             }
-            assertThat(retention.closed()).isEmpty();
+            assertThat(retention.gate().closed()).isEmpty();
             assertThat(leader.raft.status().logBytes()).isLessThan((long) (0.8 * logBytesMax));
         }
 
@@ -214,14 +221,14 @@ class LogRetentionTest {
         long logBytesMax = (long) (leader.raft.status().logBytes() / 0.91);
         LogRetention retention = retention(logBytesMax);
         retention.check();
-        assertThat(retention.closed()).isPresent();
+        assertThat(retention.gate().closed()).isPresent();
 
         for (int looks = 0; looks < 100; looks++) {
             retention.check();
             assertThat(leader.raft.status().logBytes()).isLessThan(logBytesMax);
         }
 
-        assertThat(retention.closed()).isEmpty();
+        assertThat(retention.gate().closed()).isEmpty();
         assertThatTheStateHas(tickets);
     }
 
@@ -279,7 +286,7 @@ class LogRetentionTest {
             assertThat(leader.raft.status().logBytes()).isLessThan(logBytesMax);
         }
 
-        assertThat(retention.closed()).isEmpty();
+        assertThat(retention.gate().closed()).isEmpty();
         assertThat(all)
                 .hasSize(4000)
                 .allMatch(message -> leader.waiting.find(message.ticket()).equals(Optional.of(message)));
@@ -454,7 +461,7 @@ class LogRetentionTest {
             retention.check();
 
             assertThat(leader.raft.status().logBytes()).isLessThan(logBytesMax * 9 / 10);
-            assertThat(retention.closed()).isEmpty();
+            assertThat(retention.gate().closed()).isEmpty();
         }
         assertThat(leader.queues.minOffset(1, 0)).isBetween(400L, 499L);
         assertThat(leader.messages(1, 0)).hasSizeGreaterThan(30);
@@ -516,7 +523,7 @@ class LogRetentionTest {
         retention.check();
 
         assertThat(leader.queues.minOffset(1, 0)).isBetween(10L, 60L);
-        assertThat(retention.closed()).isEmpty();
+        assertThat(retention.gate().closed()).isEmpty();
     }
 
     @Test
@@ -526,7 +533,7 @@ class LogRetentionTest {
         publish(95);
         leader.raft.hold();
         retention.check();
-        assertThat(retention.closed())
+        assertThat(retention.gate().closed())
                 .hasValueSatisfying(reason -> assertThat(reason).startsWith("log full"));
         assertThat(leader.raft.status().diskFull()).isTrue();
 
@@ -535,7 +542,7 @@ class LogRetentionTest {
             retention.check();
         }
 
-        assertThat(retention.closed()).isEmpty();
+        assertThat(retention.gate().closed()).isEmpty();
         assertThat(leader.raft.status().diskFull()).isFalse();
     }
 
@@ -592,17 +599,19 @@ class LogRetentionTest {
         assertThat(leader.queues.minOffset(1, 0))
                 .as("trimmed up to what is unread")
                 .isEqualTo(5);
-        assertThat(retention.closed(leader.topics.topic(1).orElseThrow()))
+        assertThat(retention.gate().closed(leader.topics.topic(1).orElseThrow()))
                 .hasValueSatisfying(reason -> assertThat(reason).contains("topic kept", "group slow"));
-        assertThat(retention.closed(leader.topics.topic(2).orElseThrow())).isEmpty();
-        assertThat(retention.closed()).isEmpty();
+        assertThat(retention.gate().closed(leader.topics.topic(2).orElseThrow()))
+                .isEmpty();
+        assertThat(retention.gate().closed()).isEmpty();
 
         leader.commit(Consumers.read("slow", 1, 0, 20));
         for (int i = 0; i < 5; i++) {
             retention.check();
         }
 
-        assertThat(retention.closed(leader.topics.topic(1).orElseThrow())).isEmpty();
+        assertThat(retention.gate().closed(leader.topics.topic(1).orElseThrow()))
+                .isEmpty();
         assertThat(retention.isShortOfSpace()).isFalse();
     }
 
@@ -621,7 +630,7 @@ class LogRetentionTest {
         }
 
         assertThat(leader.queues.minOffset(1, 0)).isGreaterThan(5);
-        assertThat(retention.fullTopics()).isEmpty();
+        assertThat(retention.gate().fullTopics()).isEmpty();
     }
 
     /** One log for all: a group that stands still may cost the other topics their room, but says so. */
@@ -636,7 +645,7 @@ class LogRetentionTest {
 
         retention.check();
 
-        assertThat(retention.closed())
+        assertThat(retention.gate().closed())
                 .hasValueSatisfying(reason -> assertThat(reason)
                         .contains("log full", "raft.maxBytes", "all topics", "topic kept", "group slow"));
     }
@@ -655,13 +664,14 @@ class LogRetentionTest {
             retention.check();
         }
 
-        assertThat(retention.fullTopics()).isEmpty();
+        assertThat(retention.gate().fullTopics()).isEmpty();
         assertThat(leader.queues.trimIndex()).isGreaterThan(10);
     }
 
     @Test
     void queueThatAGroupHasNotComeToIsUnreadToo() {
-        leader.commit(new CreateTopic(leader.nowMillis.get(), "kept", 2, Duration.ofDays(3)));
+        leader.commit(new CreateTopic(
+                leader.nowMillis.get(), "kept", 2, Duration.ofDays(3), FullLogPolicy.REFUSE, TopicType.NORMAL));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         leader.commit(Consumers.read("slow", 1, 1, 0));
@@ -673,7 +683,7 @@ class LogRetentionTest {
         }
 
         assertThat(leader.queues.minOffset(1, 0)).isZero();
-        assertThat(retention.fullTopics()).hasSize(1);
+        assertThat(retention.gate().fullTopics()).hasSize(1);
     }
 
     @Test
@@ -684,7 +694,7 @@ class LogRetentionTest {
 
         retention.check();
 
-        assertThat(retention.fullTopics()).isEmpty();
+        assertThat(retention.gate().fullTopics()).isEmpty();
         assertThat(leader.queues.minOffset(1, 0)).isPositive();
     }
 }

@@ -274,7 +274,7 @@ final class SimulatedBackup implements AutoCloseable {
         long[] acceptedMillis = {world.time().millis()};
         runFor(40 * VirtualTime.SECOND, () -> {
             if (world.leader()
-                    .flatMap(life -> life.leading().retention().closed())
+                    .flatMap(life -> life.leading().retention().gate().closed())
                     .isEmpty()) {
                 acceptedMillis[0] = world.time().millis();
                 write();

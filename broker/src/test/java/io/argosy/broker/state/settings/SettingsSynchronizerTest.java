@@ -18,6 +18,7 @@ import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
@@ -47,6 +48,7 @@ class SettingsSynchronizerTest {
         final ReplicatedState state = ReplicatedState.of(store);
         final SettingsSynchronizer settings = new SettingsSynchronizer(state.topics(), state.progress());
         long index;
+        boolean withReserves = true;
 
         BrokerGroup() {
             apply(new CreateTopic(NOW, "t", 2, Duration.ofDays(3)));
@@ -61,6 +63,15 @@ class SettingsSynchronizerTest {
             apply(new ConfigureTopic(NOW, "t", change.changedAt(changedMillis)));
         }
 
+        void reserve(long bytes, long changedMillis) {
+            TopicSettings change = retentionSettings(Optional.empty(), Optional.empty());
+            apply(new ConfigureTopic(
+                    NOW,
+                    "t",
+                    change.withReserve(Optional.of(TopicReserve.unchecked(bytes)))
+                            .changedAt(changedMillis)));
+        }
+
         void attempts(String group, int attempts, long changedMillis) {
             ConsumerGroupSettings change = new ConsumerGroupSettings(
                     Optional.of(attempts), Optional.empty(), Optional.empty(), Optional.empty());
@@ -72,7 +83,7 @@ class SettingsSynchronizerTest {
             long before = index;
             String after = "";
             do {
-                SettingsSynchronizer.Page page = source.settings.page(after);
+                SettingsSynchronizer.Page page = source.settings.page(after, withReserves && source.withReserves);
                 page.copies()
                         .forEach(copy -> settings.toLocalCommand(copy.encode(), NOW)
                                 .filter(settings::isSupported)
@@ -89,6 +100,36 @@ class SettingsSynchronizerTest {
         ConsumerGroupSettings group() {
             return state.progress().settings("g");
         }
+    }
+
+    @Test
+    void aReserveAndItsRemovalAreCopied() {
+        one.reserve(500, 2000);
+        exchange();
+        assertThat(other.topic().reserveBytes()).isEqualTo(500);
+
+        other.reserve(0, 3000);
+        exchange();
+        assertThat(one.topic().reserveBytes()).isZero();
+    }
+
+    @Test
+    void aBrokerGroupWithoutReservesClearsNoReserveAndGetsItAfterItsUpgrade() {
+        other.withReserves = false;
+        one.reserve(500, 2000);
+        exchange();
+        other.keepFor(100, 3000);
+        exchange();
+
+        assertThat(one.topic().retention()).hasHours(100);
+        assertThat(one.topic().reserveBytes()).isEqualTo(500);
+        assertThat(other.topic().reserveBytes()).isZero();
+
+        other.withReserves = true;
+        exchange();
+
+        assertThat(one.topic().reserveBytes()).isEqualTo(500);
+        assertThat(other.topic().reserveBytes()).isEqualTo(500);
     }
 
     private void exchange() {
@@ -198,7 +239,7 @@ class SettingsSynchronizerTest {
     void aCopyThatAChangeHasOvertakenDoesNothing() {
         one.keepFor(9, 10);
         one.attempts("g", 3, 10);
-        List<Command> late = one.settings.page("").copies();
+        List<Command> late = one.settings.page("", false).copies();
         other.keepFor(1, 20);
         other.attempts("g", 2, 20);
 

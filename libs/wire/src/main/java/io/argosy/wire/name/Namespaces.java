@@ -93,9 +93,13 @@ public final class Namespaces {
      * the cluster does not isolate that namespace.
      */
     public String of(String full) {
+        return isolated(prefixOf(full));
+    }
+
+    /** Returns the namespace prefix of a name, whether or not that namespace is isolated; empty if there is none. */
+    public static String prefixOf(String full) {
         int begin = begin(full);
-        String namespace = full.substring(begin, Math.max(begin, full.indexOf(SEPARATOR, begin)));
-        return isolated(namespace);
+        return full.substring(begin, Math.max(begin, full.indexOf(SEPARATOR, begin)));
     }
 
     private static boolean isWithin(String apart, String name, int at) {

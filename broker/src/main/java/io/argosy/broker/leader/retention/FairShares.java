@@ -1,0 +1,133 @@
+package io.argosy.broker.leader.retention;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
+
+/**
+ * Divides a number of bytes evenly between namespaces, and within each namespace grants the smallest claims first. A
+ * claim is granted completely or not at all. Immutable.
+ *
+ * <p>The <i>rank</i> of a claim is its size plus the sizes of all smaller claims in its namespace. A claim is granted if
+ * it fits together with all claims of the same or a lower rank, in any namespace. Therefore:
+ *
+ * <ul>
+ *   <li>With N namespaces, a claim whose rank is at most 1/N of the bytes is always granted.
+ *   <li>A claim has no effect on claims of a lower rank, and a claim that exceeds the bytes has no effect at all.
+ * </ul>
+ */
+final class FairShares {
+
+    /** The bytes that one topic needs. */
+    record Claim(int topicId, String namespace, long bytes) {}
+
+    private static final Comparator<Claim> SMALLEST_FIRST =
+            Comparator.comparingLong(Claim::bytes).thenComparingInt(Claim::topicId);
+
+    private record RankedClaim(Claim claim, long rank) {}
+
+    /** Claims in ascending order of rank, with the running total of their sizes. */
+    private static final class Ranking {
+        private final List<RankedClaim> ranked;
+        /** Element i is the total size of the first i claims. */
+        private final long[] totals;
+
+        Ranking(List<RankedClaim> ranked) {
+            this.ranked = ranked;
+            totals = new long[ranked.size() + 1];
+            for (int i = 0; i < ranked.size(); i++) {
+                totals[i + 1] = totals[i] + ranked.get(i).claim.bytes;
+            }
+        }
+
+        long bytesUpTo(long rank) {
+            return totals[(int) highest(ranked.size(), count -> ranked.get((int) count - 1).rank <= rank)];
+        }
+    }
+
+    /**
+     * The claims of one namespace, the smallest first.
+     *
+     * @param rankMax the highest rank that is granted in this namespace
+     */
+    private record NamespacePart(List<Claim> claims, Ranking ranking, long rankMax) {}
+
+    private final Map<Integer, RankedClaim> byTopic = new HashMap<>();
+    private final Map<String, NamespacePart> parts = new HashMap<>();
+
+    FairShares(long bytes, List<Claim> claims) {
+        Map<String, List<Claim>> byNamespace =
+                claims.stream().sorted(SMALLEST_FIRST).collect(Collectors.groupingBy(Claim::namespace));
+        Map<String, Ranking> rankings = new HashMap<>();
+        byNamespace.forEach((namespace, sorted) -> rankings.put(namespace, rank(sorted)));
+        Ranking all = new Ranking(byTopic.values().stream()
+                .sorted(Comparator.comparingLong(RankedClaim::rank))
+                .toList());
+        byNamespace.forEach((namespace, sorted) -> {
+            Ranking own = Objects.requireNonNull(rankings.get(namespace));
+            long rankMax = highest(bytes, rank -> rank + all.bytesUpTo(rank) - own.bytesUpTo(rank) <= bytes);
+            parts.put(namespace, new NamespacePart(sorted, own, rankMax));
+        });
+    }
+
+    private Ranking rank(List<Claim> sorted) {
+        List<RankedClaim> ranked = new ArrayList<>();
+        long rank = 0;
+        for (Claim claim : sorted) {
+            rank += claim.bytes;
+            RankedClaim next = new RankedClaim(claim, rank);
+            ranked.add(next);
+            byTopic.put(claim.topicId, next);
+        }
+        return new Ranking(ranked);
+    }
+
+    /** Returns whether the topic has a claim, and that claim is granted. */
+    boolean isGranted(int topicId) {
+        RankedClaim ranked = byTopic.get(topicId);
+        return ranked != null && ranked.rank <= part(ranked.claim).rankMax;
+    }
+
+    /** Returns the largest claim that the topic would be granted if no other claim changed; 0 if it has no claim. */
+    long shareBytes(int topicId) {
+        RankedClaim ranked = byTopic.get(topicId);
+        if (ranked == null) {
+            return 0;
+        }
+        Claim own = ranked.claim;
+        NamespacePart part = part(own);
+        return highest(part.rankMax, bytes -> {
+            int found = Collections.binarySearch(part.claims, new Claim(topicId, own.namespace, bytes), SMALLEST_FIRST);
+            long smallerBytes = part.ranking.totals[found >= 0 ? found : -found - 1];
+            return bytes + smallerBytes - (own.bytes < bytes ? own.bytes : 0) <= part.rankMax;
+        });
+    }
+
+    private NamespacePart part(Claim claim) {
+        return Objects.requireNonNull(parts.get(claim.namespace));
+    }
+
+    /**
+     * Returns the highest value from 1 to {@code max} that passes the test, or 0 if none does. If a value passes, all
+     * lower values must pass too.
+     */
+    private static long highest(long max, LongPredicate test) {
+        long low = 0;
+        long high = max;
+        while (low < high) {
+            long middle = high - (high - low) / 2;
+            if (test.test(middle)) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return low;
+    }
+}

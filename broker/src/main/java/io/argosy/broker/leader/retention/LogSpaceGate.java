@@ -1,0 +1,138 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.publish.WriteGate;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.raft.RaftNode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rejects sends for lack of space. As space runs out, it rejects them in this order:
+ *
+ * <ol>
+ *   <li>to a topic that keeps unread messages, once they fill its reserve;
+ *   <li>from the trim threshold, to a topic that keeps unread messages which block the trim;
+ *   <li>from the hard threshold, while the trim is blocked and some topic has a reserve, to topics without a reserve;
+ *   <li>from the reject threshold, to all topics.
+ * </ol>
+ *
+ * <p>{@link LogRetention} updates the gate on its thread. The public methods are callable from any thread.
+ */
+public final class LogSpaceGate implements WriteGate {
+
+    private static final Logger log = LoggerFactory.getLogger(LogSpaceGate.class);
+
+    /**
+     * Sends are rejected once the log's size reaches a threshold. To avoid flapping, they are accepted again only when
+     * the size is this far below it. The value is a fraction of the log's capacity.
+     */
+    private static final double REOPEN_MARGIN = 0.02;
+
+    private final RaftNode raft;
+    private final RetentionConfig config;
+
+    private volatile Optional<String> logFull = Optional.empty();
+    /** The topics that block the trim, by ID, the one with the oldest unread message first. */
+    private volatile Map<Integer, WriteBlockedTopic> blockers = Map.of();
+    /** The error text for topics without a reserve; empty while they accept messages. */
+    private volatile Optional<String> reservedOnly = Optional.empty();
+
+    LogSpaceGate(RaftNode raft, RetentionConfig config) {
+        this.raft = raft;
+        this.config = config;
+    }
+
+    @Override
+    public Optional<String> closed() {
+        return logFull.map(this::withOldestBlocker);
+    }
+
+    @Override
+    public Optional<String> closed(TopicView topic) {
+        Map<Integer, WriteBlockedTopic> now = blockers;
+        if (now.isEmpty()) {
+            return Optional.empty();
+        }
+        WriteBlockedTopic blocker = now.get(topic.topicId());
+        if (blocker != null) {
+            return Optional.of(blocker.reason());
+        }
+        return topic.reserveBytes() > 0
+                ? Optional.empty()
+                : reservedOnly.map(
+                        reason -> withOldestBlocker("topic " + topic.name() + " rejects new messages: " + reason));
+    }
+
+    private String withOldestBlocker(String reason) {
+        return blockers.values().stream()
+                .findFirst()
+                .map(oldest -> reason + "; " + oldest.reason())
+                .orElse(reason);
+    }
+
+    /** Returns the topics that reject new messages because of their own unread messages. Only the leader knows them. */
+    public List<WriteBlockedTopic> fullTopics() {
+        return List.copyOf(blockers.values());
+    }
+
+    /** Opens or closes the gate for all topics, according to the size of the log. */
+    void logMeasured(long logBytes, long logBytesMax) {
+        double share = (double) logBytes / logBytesMax;
+        if (logFull.isEmpty() && share >= config.rejectShare()) {
+            logFull = Optional.of(config.room().limit() + ". The log has " + logBytes + " bytes; at "
+                    + (long) (config.rejectShare() * logBytesMax) + ", messages to all topics are rejected");
+            raft.setRejectsWrites(true);
+            log.error("messages are rejected, the log is full bytes={} max={}", logBytes, logBytesMax);
+        } else if (logFull.isPresent() && share < config.rejectShare() - REOPEN_MARGIN) {
+            logFull = Optional.empty();
+            raft.setRejectsWrites(false);
+            log.info("messages are accepted again bytes={} max={}", logBytes, logBytesMax);
+        }
+    }
+
+    /** Records that no trim by size is due, so that no topic blocks one. */
+    void noTrimDue() {
+        trimPlanned(List.of(), false, 0);
+    }
+
+    /**
+     * Records the topics that block the trim by size that is due.
+     *
+     * @param blocking the blockers of the {@link TrimPlan}
+     * @param share the size of the log, as a fraction of its capacity
+     */
+    void trimPlanned(List<TopicBacklog> blocking, boolean anyReserve, double share) {
+        Map<Integer, WriteBlockedTopic> before = blockers;
+        Map<Integer, WriteBlockedTopic> now = new LinkedHashMap<>();
+        blocking.forEach(backlog -> now.put(
+                backlog.topic().topicId(), new WriteBlockedTopic(backlog.topic(), backlog.slowestGroup(), false)));
+        blockers = now;
+        now.forEach((topicId, topic) -> {
+            if (!before.containsKey(topicId)) {
+                log.warn("{}", topic.reason());
+            }
+        });
+        before.forEach((topicId, topic) -> {
+            if (!now.containsKey(topicId)) {
+                log.info(
+                        "the topic no longer blocks the trim of the log topic={}",
+                        topic.topic().name());
+            }
+        });
+
+        double threshold = config.trimHardShare() - (reservedOnly.isPresent() ? REOPEN_MARGIN : 0);
+        boolean closes = anyReserve && !now.isEmpty() && share >= threshold;
+        if (closes && reservedOnly.isEmpty()) {
+            reservedOnly = Optional.of("the log has reached " + Math.round(100 * config.trimHardShare())
+                    + "% of its limit and cannot be trimmed, so only topics with a reserve accept messages");
+            log.error("messages to topics without a reserve are rejected, the log cannot be trimmed share={}", share);
+        } else if (!closes && reservedOnly.isPresent()) {
+            reservedOnly = Optional.empty();
+            log.info("messages to topics without a reserve are accepted again");
+        }
+    }
+}

@@ -1,0 +1,187 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.topic.TopicView;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The division of the {@link ReservePool} at one moment. A topic is <i>protected</i> if the pool has room for all its
+ * unread messages, so that no trim by size deletes them. Immutable.
+ *
+ * <p>Reserves are set aside in full, whether or not they are used. Unread bytes beyond a reserve compete for the rest of
+ * the pool ({@link FairShares}). A deleted topic has no reserve and does not compete.
+ *
+ * <p>A topic that rejects sends at its reserve does not compete either. It can still exceed its reserve, because of
+ * sends in flight, delayed messages or an offset reset. Such excess is protected outside the pool, up to the size of the
+ * pool for all topics together, so that it neither blocks trims nor takes the protection of another topic.
+ */
+public final class ReserveAllocation {
+
+    /**
+     * What one topic asks of the pool.
+     *
+     * @param reserveBytes the reserve that is in effect
+     * @param neededBytes the space that all its unread messages need
+     */
+    record Demand(TopicBacklog backlog, String namespace, long reserveBytes, long neededBytes, boolean hasSaved) {
+        TopicView topic() {
+            return backlog.topic();
+        }
+
+        int topicId() {
+            return topic().topicId();
+        }
+
+        long excessBytes() {
+            return Math.max(0, neededBytes - reserveBytes);
+        }
+
+        /**
+         * Returns whether the log must keep the unread messages if the pool cannot. A topic that nobody reads would block
+         * the log until its messages expire, so it does that only if it has a reserve.
+         */
+        boolean holdsLog() {
+            return topic().whenFull() == FullLogPolicy.REFUSE
+                    && !topic().isDeleted()
+                    && (backlog.slowestGroup().isPresent() || topic().reserveBytes() > 0);
+        }
+    }
+
+    private static final Comparator<Demand> SMALLEST_FIRST =
+            Comparator.comparingLong(Demand::excessBytes).thenComparingInt(Demand::topicId);
+
+    /** The allocation of a replica that has not computed one. It knows no topics. */
+    public static final ReserveAllocation NONE = withoutPool(List.of());
+
+    private final boolean enabled;
+    private final long poolBytes;
+    private final long reservedBytes;
+    private final Map<Integer, Demand> demands = new LinkedHashMap<>();
+    private final FairShares shares;
+    private final Set<Integer> protectedIds = new HashSet<>();
+
+    /** @param enabled whether the feature level allows messages to be saved */
+    ReserveAllocation(boolean enabled, long poolBytes, List<Demand> all) {
+        this.enabled = enabled;
+        this.poolBytes = poolBytes;
+        all.forEach(demand -> demands.put(demand.topicId(), demand));
+        reservedBytes = all.stream().mapToLong(Demand::reserveBytes).sum();
+        List<Demand> live = all.stream()
+                .filter(demand -> enabled && !demand.topic().isDeleted())
+                .toList();
+        shares = new FairShares(
+                poolBytes - reservedBytes,
+                live.stream()
+                        .filter(demand -> !demand.topic().rejectsAtReserve())
+                        .map(demand -> new FairShares.Claim(demand.topicId(), demand.namespace, demand.excessBytes()))
+                        .toList());
+        live.stream().map(Demand::topicId).filter(shares::isGranted).forEach(protectedIds::add);
+        List<Demand> rejecting = live.stream()
+                .filter(demand -> demand.topic().rejectsAtReserve())
+                .sorted(SMALLEST_FIRST)
+                .toList();
+        fitting(rejecting, poolBytes).forEach(demand -> protectedIds.add(demand.topicId()));
+    }
+
+    /** Returns the allocation below feature level 16, where nothing is saved. */
+    static ReserveAllocation withoutPool(List<TopicBacklog> backlogs) {
+        return new ReserveAllocation(
+                false,
+                0,
+                backlogs.stream()
+                        .map(backlog -> new Demand(backlog, "", 0, 0, false))
+                        .toList());
+    }
+
+    /** Takes the demands in order, and skips each one whose excess no longer fits into the given space. */
+    private static List<Demand> fitting(List<Demand> candidates, long bytes) {
+        List<Demand> taken = new ArrayList<>();
+        long left = bytes;
+        for (Demand demand : candidates) {
+            if (demand.excessBytes() <= left) {
+                left -= demand.excessBytes();
+                taken.add(demand);
+            }
+        }
+        return taken;
+    }
+
+    /** Returns whether the broker group has a reserve pool, which it does from feature level 16 on. */
+    public boolean hasPool() {
+        return enabled;
+    }
+
+    public long poolBytes() {
+        return poolBytes;
+    }
+
+    /** Returns the sum of the reserves that are in effect, which is at most the size of the pool. */
+    public long reservedBytes() {
+        return reservedBytes;
+    }
+
+    /** Returns the unread bytes of all protected topics, whether or not they are saved yet. */
+    public long usedBytes() {
+        return demands.values().stream()
+                .filter(demand -> isProtected(demand.topicId()))
+                .mapToLong(Demand::neededBytes)
+                .sum();
+    }
+
+    /** Returns the measurements on which the allocation is based. */
+    public List<TopicBacklog> backlogs() {
+        return demands.values().stream().map(Demand::backlog).toList();
+    }
+
+    /** Returns whether the topic is protected; false if the allocation does not know it. */
+    public boolean isProtected(int topicId) {
+        return protectedIds.contains(topicId);
+    }
+
+    /**
+     * Returns the unread bytes up to which the topic is protected, if no other topic changes. For a topic that rejects
+     * sends at its reserve, this is the reserve. Returns 0 if the allocation does not know the topic.
+     */
+    public long shareBytes(int topicId) {
+        Demand demand = demands.get(topicId);
+        return demand == null ? 0 : demand.reserveBytes + shares.shareBytes(topicId);
+    }
+
+    /**
+     * Plans a trim. Protected topics are always saved. The space of those that this trim does not reach goes to
+     * unprotected topics, first to those that have saved messages. A short burst in one topic therefore does not delete
+     * another topic's saved messages.
+     *
+     * @param upToIndex the log index up to which messages are or will be trimmed; at least the current trim index
+     */
+    public TrimPlan planTrim(long upToIndex) {
+        List<Demand> saved = new ArrayList<>();
+        List<Demand> unprotected = new ArrayList<>();
+        long freeBytes = poolBytes - reservedBytes;
+        for (Demand demand : demands.values()) {
+            if (demand.backlog.hasUnread() && demand.backlog.oldestUnreadLogIndex() <= upToIndex) {
+                (isProtected(demand.topicId()) ? saved : unprotected).add(demand);
+                freeBytes -= shares.isGranted(demand.topicId()) ? demand.excessBytes() : 0;
+            }
+        }
+        unprotected.sort(
+                Comparator.comparing((Demand demand) -> !demand.hasSaved).thenComparing(SMALLEST_FIRST));
+        List<Demand> tolerated = enabled ? fitting(unprotected, freeBytes) : List.of();
+        saved.addAll(tolerated);
+        Set<Integer> toleratedIds = new HashSet<>();
+        tolerated.forEach(demand -> toleratedIds.add(demand.topicId()));
+        return new TrimPlan(
+                saved.stream().map(Demand::backlog).toList(),
+                unprotected.stream()
+                        .filter(demand -> demand.holdsLog() && !toleratedIds.contains(demand.topicId()))
+                        .map(Demand::backlog)
+                        .sorted(Comparator.comparingLong(TopicBacklog::oldestUnreadLogIndex))
+                        .toList());
+    }
+}

@@ -1,0 +1,116 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.access.NamespaceReserves;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftStatus;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntToLongFunction;
+import java.util.function.LongSupplier;
+
+/**
+ * Computes the {@link ReserveAllocation} from this replica's state, and holds the latest one. Any thread may call it.
+ * Except for {@link #latest}, its methods may block on the disk.
+ */
+public final class ReserveAllocator {
+
+    private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final RaftNode raft;
+    private final ReplicatedState state;
+    private final TopicBacklogs backlogs;
+    private final LogCapacity capacity;
+    private final IntToLongFunction savedBytes;
+    private final LongSupplier savedBytesTotal;
+
+    private final AtomicLong poolBytes = new AtomicLong();
+    private volatile NamespaceReserves namespaces = NamespaceReserves.NONE;
+    private volatile ReserveAllocation latest = ReserveAllocation.NONE;
+
+    // Used only by the thread that calls refreshIfDue.
+    private boolean wasLeading;
+    private long refreshedNanos;
+
+    /**
+     * Creates the allocator. Call it before the first entry is applied.
+     *
+     * @param savedBytes returns the size of a topic's saved messages, given its ID
+     * @param savedBytesTotal returns the size of all saved messages
+     */
+    public ReserveAllocator(
+            RaftNode raft,
+            ReplicatedState state,
+            TopicBacklogs backlogs,
+            LogCapacity capacity,
+            IntToLongFunction savedBytes,
+            LongSupplier savedBytesTotal) {
+        this.raft = raft;
+        this.state = state;
+        this.backlogs = backlogs;
+        this.capacity = capacity;
+        this.savedBytes = savedBytes;
+        this.savedBytesTotal = savedBytesTotal;
+        state.settings().onChange(this::readNamespaces);
+        readNamespaces();
+    }
+
+    private void readNamespaces() {
+        namespaces = state.settings().current().map(NamespaceReserves::of).orElse(NamespaceReserves.NONE);
+    }
+
+    /** Returns the namespaces and their limits. Does not block. */
+    public NamespaceReserves namespaces() {
+        return namespaces;
+    }
+
+    /** Returns the current size of the reserve pool. */
+    public long poolBytes() {
+        RaftStatus status = raft.status();
+        // Count the saved messages as free space. Otherwise saving them would shrink the pool that they must fit into.
+        long logBytesMax = capacity.logBytesMax(status.logBytes(), status.spareBytes() + savedBytesTotal.getAsLong());
+        return poolBytes.updateAndGet(previous -> capacity.isFixed()
+                ? ReservePool.bytesFor(logBytesMax)
+                : ReservePool.steadyBytesFor(logBytesMax, previous));
+    }
+
+    /**
+     * Returns the last allocation that was computed, without blocking. The leader refreshes it every few seconds. On a
+     * follower, it is {@link ReserveAllocation#NONE}.
+     */
+    public ReserveAllocation latest() {
+        return latest;
+    }
+
+    /** Measures all topics now and allocates the pool. A trim must use this method. Call it only on the leader. */
+    public ReserveAllocation refresh() {
+        ReserveAllocation allocation = allocate(backlogs.all());
+        latest = allocation;
+        return allocation;
+    }
+
+    /** Allocates the pool for display, on any replica. It uses {@link TopicBacklogs#recent}. */
+    public ReserveAllocation recent() {
+        return allocate(backlogs.recent());
+    }
+
+    /** Keeps {@link #latest} up to date. Call it about twice a second, from one thread. */
+    public void refreshIfDue(boolean leading, long nowNanos) {
+        if (leading == wasLeading && Math.abs(nowNanos - refreshedNanos) < REFRESH_NANOS) {
+            return;
+        }
+        wasLeading = leading;
+        refreshedNanos = nowNanos;
+        // Followers track the size of the pool too, so that it does not shrink when the leader changes.
+        var unused = poolBytes();
+        latest = leading && state.features().isOn(Feature.RESERVES) ? recent() : ReserveAllocation.NONE;
+    }
+
+    private ReserveAllocation allocate(List<TopicBacklog> measured) {
+        return state.features().isOn(Feature.RESERVES)
+                ? new ReservePool(poolBytes(), namespaces).allocate(measured, savedBytes)
+                : ReserveAllocation.withoutPool(measured);
+    }
+}

@@ -1,0 +1,99 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.access.NamespaceReserves;
+import io.argosy.broker.leader.retention.ReserveAllocation.Demand;
+import io.argosy.broker.state.topic.TopicLimits;
+import io.argosy.broker.state.topic.TopicView;
+import java.math.BigInteger;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntToLongFunction;
+
+/**
+ * The reserve pool of a broker group: the space in the state store for unread messages that a trim would otherwise
+ * delete. ADR 57 explains the rules. This class has no side effects.
+ *
+ * @param bytes the size of the pool
+ */
+public record ReservePool(long bytes, NamespaceReserves namespaces) {
+
+    private static final int LOG_TO_POOL_RATIO = 10;
+
+    /** Returns the size of the pool for a log limit. */
+    static long bytesFor(long logBytesMax) {
+        return Math.min(TopicLimits.RESERVE_BYTES_MAX, logBytesMax / LOG_TO_POOL_RATIO);
+    }
+
+    /**
+     * Returns the size of the pool for a log limit that follows the free disk space. Such a limit changes with every
+     * trim and compaction. The pool therefore grows at once, but shrinks only when it would exceed its regular size by a
+     * quarter.
+     */
+    static long steadyBytesFor(long logBytesMax, long previousBytes) {
+        long regular = bytesFor(logBytesMax);
+        return Math.max(regular, Math.min(previousBytes, regular + regular / 4));
+    }
+
+    /**
+     * Divides the pool between the topics.
+     *
+     * @param savedBytes returns the size of a topic's saved messages, given its ID
+     */
+    public ReserveAllocation allocate(List<TopicBacklog> backlogs, IntToLongFunction savedBytes) {
+        Map<Integer, Long> reserves = fittedReserves(backlogs);
+        return new ReserveAllocation(
+                true,
+                bytes,
+                backlogs.stream()
+                        .map(backlog -> {
+                            TopicView topic = backlog.topic();
+                            long saved = savedBytes.applyAsLong(topic.topicId());
+                            // Messages from before feature level 16 have no known size until they are saved.
+                            long needed = backlog.lowerBound()
+                                    ? Math.max(backlog.unreadBytes(), saved)
+                                    : backlog.unreadBytes();
+                            return new Demand(
+                                    backlog,
+                                    namespaceOf(topic),
+                                    reserves.getOrDefault(topic.topicId(), 0L),
+                                    needed,
+                                    saved > 0);
+                        })
+                        .toList());
+    }
+
+    /**
+     * Returns the reserves by topic ID. If they exceed a namespace's limit or the pool, for example because the log limit
+     * was lowered, they are reduced in proportion.
+     */
+    private Map<Integer, Long> fittedReserves(List<TopicBacklog> backlogs) {
+        List<TopicView> topics = backlogs.stream()
+                .map(TopicBacklog::topic)
+                .filter(topic -> topic.reserveBytes() > 0 && !topic.isDeleted())
+                .toList();
+        Map<String, Long> byNamespace = new HashMap<>();
+        topics.forEach(topic -> byNamespace.merge(namespaceOf(topic), topic.reserveBytes(), Long::sum));
+        Map<Integer, Long> reserves = new HashMap<>();
+        for (TopicView topic : topics) {
+            long inNamespace = byNamespace.getOrDefault(namespaceOf(topic), 0L);
+            reserves.put(topic.topicId(), fit(topic.reserveBytes(), inNamespace, namespaces.limitBytes(topic.name())));
+        }
+        long total = reserves.values().stream().mapToLong(Long::longValue).sum();
+        reserves.replaceAll((topicId, reserve) -> fit(reserve, total, bytes));
+        return reserves;
+    }
+
+    private String namespaceOf(TopicView topic) {
+        return namespaces.namespaces().of(topic.name());
+    }
+
+    private static long fit(long part, long total, long limit) {
+        return total <= limit
+                ? part
+                : BigInteger.valueOf(part)
+                        .multiply(BigInteger.valueOf(limit))
+                        .divide(BigInteger.valueOf(total))
+                        .longValueExact();
+    }
+}

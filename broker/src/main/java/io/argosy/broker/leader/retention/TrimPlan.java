@@ -1,0 +1,44 @@
+package io.argosy.broker.leader.retention;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What a trim up to a given log index must do with the unread messages at or below that index. It deletes those of all
+ * topics that the plan does not list. Immutable.
+ */
+public final class TrimPlan {
+
+    private final List<TopicBacklog> toSave;
+    private final List<TopicBacklog> blockers;
+    private final Set<Integer> keeping;
+
+    TrimPlan(List<TopicBacklog> toSave, List<TopicBacklog> blockers) {
+        this.toSave = List.copyOf(toSave);
+        this.blockers = List.copyOf(blockers);
+        this.keeping = Stream.concat(toSave.stream(), blockers.stream())
+                .map(backlog -> backlog.topic().topicId())
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Returns the backlogs whose messages must be saved before the trim. */
+    public List<TopicBacklog> toSave() {
+        return toSave;
+    }
+
+    /**
+     * Returns the backlogs that may be neither deleted nor saved, the oldest first. A trim by size must end before the
+     * oldest unread message of the first. If that message is already saved, no such trim is possible, which keeps the
+     * saved messages from outgrowing the reserve pool.
+     */
+    public List<TopicBacklog> blockers() {
+        return blockers;
+    }
+
+    /** Returns whether the topic keeps the unread messages that earlier trims saved. */
+    public boolean keepsSaved(int topicId) {
+        return keeping.contains(topicId);
+    }
+}

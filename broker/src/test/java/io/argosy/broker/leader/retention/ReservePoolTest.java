@@ -1,0 +1,326 @@
+package io.argosy.broker.leader.retention;
+
+import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
+import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.access.NamespaceReserves;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.wire.name.Namespaces;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+class ReservePoolTest {
+
+    private static final long POOL = 1000;
+    private static final long TRIM_INDEX = 100;
+    private static final List<String> PREFIXES = List.of("", "a%", "b%");
+
+    private final List<Topic> topics = new ArrayList<>();
+    private final Map<String, Long> limits = new HashMap<>();
+
+    /** A topic and its backlog. By default, a trim up to {@link #TRIM_INDEX} reaches the backlog. */
+    private final class Topic {
+        final int id = topics.size() + 1;
+        final String name;
+        long unread;
+        long reserve;
+        long saved;
+        long oldestIndex = TRIM_INDEX;
+        FullLogPolicy whenFull = DELETE_OLDEST;
+        boolean hasGroup = true;
+        boolean deleted;
+        boolean lowerBound;
+
+        Topic(String name, long unread) {
+            this.name = name;
+            this.unread = unread;
+            topics.add(this);
+        }
+
+        TopicBacklog backlog() {
+            TopicView view = new TopicView(
+                    name,
+                    id,
+                    1,
+                    Duration.ofDays(3),
+                    whenFull,
+                    TopicType.NORMAL,
+                    TopicPermission.READ_WRITE,
+                    0,
+                    0,
+                    RetentionGracePeriod.NONE,
+                    deleted ? 1 : 0,
+                    reserve);
+            boolean any = unread > 0 || lowerBound;
+            return new TopicBacklog(
+                    view,
+                    unread,
+                    unread,
+                    Math.max(0, unread - saved),
+                    lowerBound,
+                    any ? Map.of(0, 0L) : Map.of(),
+                    Optional.of("slow").filter(group -> any && hasGroup),
+                    any ? oldestIndex : TopicBacklog.NOTHING_UNREAD);
+        }
+    }
+
+    private ReserveAllocation allocate() {
+        return allocate(POOL);
+    }
+
+    private ReserveAllocation allocate(long poolBytes) {
+        return new ReservePool(poolBytes, new NamespaceReserves(Namespaces.of(List.of("a", "b")), limits))
+                .allocate(topics.stream().map(Topic::backlog).toList(), id -> topics.get(id - 1).saved);
+    }
+
+    private static List<String> names(List<TopicBacklog> backlogs) {
+        return backlogs.stream().map(backlog -> backlog.topic().name()).toList();
+    }
+
+    private void forRandomTopics(Consumer<Random> check) {
+        for (int seed = 0; seed < 300; seed++) {
+            Random random = new Random(seed);
+            topics.clear();
+            limits.clear();
+            if (random.nextInt(4) == 0) {
+                limits.put("a", 1L + random.nextInt(300));
+            }
+            for (int left = 1 + random.nextInt(20); left > 0; left--) {
+                long unread = random.nextBoolean() ? 50L * random.nextInt(4) : random.nextInt(1 << random.nextInt(12));
+                Topic topic = new Topic(PREFIXES.get(random.nextInt(3)) + "t" + left, unread);
+                topic.reserve = random.nextInt(6) == 0 ? random.nextInt(600) : 0;
+                topic.whenFull = random.nextInt(4) == 0 ? REFUSE : DELETE_OLDEST;
+                topic.oldestIndex = 1L + random.nextInt(2 * (int) TRIM_INDEX);
+                topic.saved = topic.oldestIndex < TRIM_INDEX / 2 ? unread / 2 : 0;
+                topic.deleted = random.nextInt(20) == 0;
+            }
+            try {
+                check.accept(random);
+            } catch (AssertionError e) {
+                throw new AssertionError("seed " + seed, e);
+            }
+        }
+    }
+
+    @Test
+    void onlyTheExcessOfTopicsThatRejectAtTheirReserveGoesBeyondThePool() {
+        forRandomTopics(random -> {
+            ReserveAllocation allocation = allocate();
+            long excess = 0;
+            for (Topic topic : topics) {
+                if (topic.backlog().topic().rejectsAtReserve() && allocation.isProtected(topic.id)) {
+                    excess += Math.max(0, topic.unread - allocation.shareBytes(topic.id));
+                }
+            }
+            long saved = allocation.planTrim(TRIM_INDEX).toSave().stream()
+                    .mapToLong(TopicBacklog::unreadBytes)
+                    .sum();
+
+            assertThat(excess).isLessThanOrEqualTo(POOL);
+            assertThat(allocation.usedBytes() - excess).isLessThanOrEqualTo(POOL);
+            assertThat(saved - excess).isLessThanOrEqualTo(POOL);
+        });
+    }
+
+    @Test
+    void aTopicIsProtectedExactlyUpToItsShare() {
+        forRandomTopics(random -> {
+            Topic topic = topics.get(random.nextInt(topics.size()));
+            topic.whenFull = DELETE_OLDEST;
+            topic.deleted = false;
+            long share = allocate().shareBytes(topic.id);
+
+            for (long unread :
+                    new long[] {0, random.nextInt((int) share + 1), share, share + 1, share + 1 + random.nextInt(500)
+                    }) {
+                topic.unread = unread;
+                assertThat(allocate().isProtected(topic.id))
+                        .as("%d of %d", unread, share)
+                        .isEqualTo(unread <= share);
+                assertThat(allocate().shareBytes(topic.id)).isEqualTo(share);
+            }
+        });
+    }
+
+    @Test
+    void aTrimDeletesNoUnreadMessageOfAProtectedTopicOrOfOneThatRefuses() {
+        forRandomTopics(random -> {
+            ReserveAllocation allocation = allocate();
+            TrimPlan plan = allocation.planTrim(TRIM_INDEX);
+
+            for (Topic topic : topics) {
+                if (topic.unread > 0 && topic.oldestIndex <= TRIM_INDEX) {
+                    if (allocation.isProtected(topic.id)) {
+                        assertThat(names(plan.toSave())).contains(topic.name);
+                    }
+                    if (topic.whenFull == REFUSE && !topic.deleted) {
+                        assertThat(plan.keepsSaved(topic.id)).isTrue();
+                    }
+                }
+            }
+        });
+    }
+
+    @Test
+    void manySmallTopicsOfOneNamespaceCannotTakeThePartOfAnother() {
+        forRandomTopics(random -> {
+            topics.clear();
+            for (int i = random.nextInt(400); i >= 0; i--) {
+                var unused = new Topic((random.nextInt(5) == 0 ? "" : "a%") + "t" + i, 1 + random.nextInt(10));
+            }
+            Topic first = new Topic("b%first", random.nextInt((int) POOL / 3));
+            Topic second = new Topic("%DLQ%b%group", POOL / 3 - first.unread);
+
+            assertThat(allocate().isProtected(first.id)).isTrue();
+            assertThat(allocate().isProtected(second.id)).isTrue();
+        });
+    }
+
+    @Test
+    void aFloodTakesNoProtectionFromSmallerBacklogsOfItsNamespaceAndNoneOnceItExceedsThePool() {
+        forRandomTopics(random -> {
+            String prefix = PREFIXES.get(random.nextInt(3));
+            ReserveAllocation calm = allocate();
+            Topic flood = new Topic(prefix + "flood", 0);
+
+            for (flood.unread = 1; flood.unread < 8 * POOL; flood.unread *= 2) {
+                ReserveAllocation flooded = allocate();
+                for (Topic topic : topics) {
+                    boolean smaller = topic.name.startsWith(prefix + "t") && topic.unread <= flood.unread;
+                    if (calm.isProtected(topic.id) && (smaller || flood.unread > POOL)) {
+                        assertThat(flooded.isProtected(topic.id))
+                                .as("%s at %d", topic.name, flood.unread)
+                                .isTrue();
+                    }
+                }
+            }
+        });
+    }
+
+    @Test
+    void aBurstThatNoTrimReachesDropsNoSavedMessages() {
+        Topic quiet = new Topic("quiet", 700);
+        quiet.saved = 700;
+        Topic burst = new Topic("burst", 500);
+        burst.oldestIndex = TRIM_INDEX + 1;
+
+        assertThat(allocate().isProtected(quiet.id)).isFalse();
+        assertThat(allocate().planTrim(TRIM_INDEX).keepsSaved(quiet.id)).isTrue();
+        assertThat(names(allocate().planTrim(TRIM_INDEX + 1).toSave())).containsExactly("burst");
+    }
+
+    @Test
+    void aLimitThatFollowsTheFreeSpaceChangesThePoolOnlyWhenItFallsByAFifth() {
+        Random random = new Random(1);
+        long pool = ReservePool.steadyBytesFor(100_000, 0);
+
+        for (int i = 0; i < 100; i++) {
+            pool = ReservePool.steadyBytesFor(80_000 + random.nextInt(20_000), pool);
+            assertThat(pool).isEqualTo(10_000);
+        }
+
+        assertThat(ReservePool.steadyBytesFor(40_000, pool)).isEqualTo(5_000);
+        assertThat(ReservePool.steadyBytesFor(200_000, pool)).isEqualTo(20_000);
+        assertThat(ReservePool.steadyBytesFor(1L << 40, pool)).isEqualTo(16L << 30);
+    }
+
+    @Test
+    void reservesAreSetAsideInFullAndATopicCanUseTheRestToo() {
+        Topic payments = new Topic("payments", 0);
+        payments.reserve = 600;
+        Topic other = new Topic("other", 100);
+
+        assertThat(allocate().shareBytes(other.id)).isEqualTo(400);
+        assertThat(allocate().shareBytes(payments.id)).isEqualTo(900);
+    }
+
+    @Test
+    void reservesShrinkInProportionToFitTheirNamespaceAndThePool() {
+        Topic large = new Topic("a%large", 0);
+        large.reserve = 600;
+        Topic small = new Topic("a%small", 0);
+        small.reserve = 200;
+        topics.forEach(topic -> topic.whenFull = REFUSE);
+
+        assertThat(allocate(400).shareBytes(large.id)).isEqualTo(300);
+        limits.put("a", 100L);
+        assertThat(allocate(400).shareBytes(small.id)).isEqualTo(25);
+    }
+
+    @Test
+    void aTopicThatRejectsAtItsReserveBlocksTheTrimOnlyFarBeyondItsReserve() {
+        Topic ledger = new Topic("ledger", 2 * POOL - 100);
+        ledger.whenFull = REFUSE;
+        ledger.reserve = POOL - 100;
+        Topic quiet = new Topic("quiet", 100);
+
+        assertThat(names(allocate().planTrim(TRIM_INDEX).toSave())).containsExactly("ledger", "quiet");
+
+        ledger.unread++;
+        assertThat(names(allocate().planTrim(TRIM_INDEX).blockers())).containsExactly("ledger");
+        assertThat(allocate().isProtected(quiet.id)).isTrue();
+    }
+
+    @Test
+    void aRefusingTopicWithoutGroupAndReserveIsSavedButNeverBlocksTheTrim() {
+        Topic ledger = new Topic("ledger", POOL);
+        ledger.whenFull = REFUSE;
+        ledger.hasGroup = false;
+        assertThat(names(allocate().planTrim(TRIM_INDEX).toSave())).containsExactly("ledger");
+
+        ledger.unread = 3 * POOL;
+        assertThat(allocate().planTrim(TRIM_INDEX).blockers()).isEmpty();
+
+        ledger.reserve = 1;
+        assertThat(names(allocate().planTrim(TRIM_INDEX).blockers())).containsExactly("ledger");
+    }
+
+    @Test
+    void messagesOfUnknownSizeCountOnceTheyAreSaved() {
+        Topic old = new Topic("old", 0);
+        old.lowerBound = true;
+        old.saved = POOL;
+        assertThat(allocate().isProtected(old.id)).isTrue();
+
+        old.saved++;
+        assertThat(allocate().planTrim(TRIM_INDEX).keepsSaved(old.id)).isFalse();
+    }
+
+    @Test
+    void withoutAPoolNothingIsSavedAndRefusingTopicsBlock() {
+        Topic ledger = new Topic("ledger", 1);
+        ledger.whenFull = REFUSE;
+        Topic other = new Topic("other", 1);
+
+        TrimPlan plan = ReserveAllocation.withoutPool(List.of(ledger.backlog(), other.backlog()))
+                .planTrim(TRIM_INDEX);
+
+        assertThat(plan.toSave()).isEmpty();
+        assertThat(names(plan.blockers())).containsExactly("ledger");
+    }
+
+    @Test
+    void tenThousandTopicsShareThePool() {
+        for (int i = 0; i < 10_000; i++) {
+            var unused = new Topic(PREFIXES.get(i % 2) + "t" + i, 1000);
+        }
+
+        ReserveAllocation allocation = allocate(5_000_000);
+
+        assertThat(allocation.usedBytes()).isEqualTo(5_000_000);
+        assertThat(topics)
+                .allMatch(topic -> allocation.isProtected(topic.id) == (allocation.shareBytes(topic.id) >= 1000));
+    }
+}

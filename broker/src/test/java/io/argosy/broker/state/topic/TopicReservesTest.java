@@ -1,0 +1,114 @@
+package io.argosy.broker.state.topic;
+
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.TopicReserve;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicCommandOutcome.ReserveTooLarge;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** How the state machine stores and checks the reserves of topics. */
+class TopicReservesTest {
+
+    private static final long NOW = 1000;
+    private static final long POOL = 100;
+
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private final ReplicatedState state = ReplicatedState.of(store);
+    private long index;
+
+    private Object apply(Command command) {
+        state.machine().apply(List.of(LogEntry.of(++index, 1, EntryType.COMMAND, command.encode())));
+        return state.machine().result(index, Object.class);
+    }
+
+    private Object create(String name, TopicReserve reserve) {
+        return apply(new CreateTopic(
+                NOW,
+                name,
+                1,
+                Duration.ofDays(1),
+                FullLogPolicy.DELETE_OLDEST,
+                TopicType.NORMAL,
+                0,
+                Optional.of(reserve)));
+    }
+
+    private Object alter(String name, TopicReserve reserve) {
+        return apply(new ConfigureTopic(
+                NOW, name, retentionSettings(Optional.empty(), Optional.empty()).withReserve(Optional.of(reserve))));
+    }
+
+    private static TopicReserve inPool(long bytes) {
+        return new TopicReserve(bytes, POOL, TopicReserve.UNLIMITED);
+    }
+
+    private long storedReserve(String name) {
+        return new TopicTable(store).topic(name).orElseThrow().reserveBytes();
+    }
+
+    @Test
+    void reservesThatWereProposedTogetherCannotExceedThePool() {
+        create("one", inPool(60));
+
+        assertThat(create("two", inPool(41))).isEqualTo(new ReserveTooLarge(41, "", POOL, 60));
+        assertThat(state.topics().topic("two")).isEmpty();
+        create("two", inPool(40));
+        assertThat(alter("one", inPool(61))).isEqualTo(new ReserveTooLarge(61, "", POOL, 40));
+        assertThat(storedReserve("one")).isEqualTo(60);
+    }
+
+    @Test
+    void theLimitOfANamespaceCountsOnlyItsTopicsAndDeadLetterQueues() {
+        create("ab%other", inPool(30));
+        create("%DLQ%a%group", inPool(15));
+
+        assertThat(create("a%orders", new TopicReserve(6, POOL, 20))).isEqualTo(new ReserveTooLarge(6, "a", 20, 15));
+        assertThat(create("a%orders", new TopicReserve(5, POOL, 20))).isInstanceOf(TopicCommandOutcome.Created.class);
+    }
+
+    @Test
+    void aReserveCanBeLoweredAfterThePoolHasShrunk() {
+        create("one", inPool(60));
+
+        alter("one", new TopicReserve(50, 10, TopicReserve.UNLIMITED));
+
+        assertThat(storedReserve("one")).isEqualTo(50);
+    }
+
+    @Test
+    void aChangeOfOtherSettingsKeepsTheReserve() {
+        create("one", inPool(60));
+
+        apply(new ConfigureTopic(NOW, "one", retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
+
+        assertThat(storedReserve("one")).isEqualTo(60);
+    }
+
+    @Test
+    void aDeletedTopicFreesItsReserveAndGetsItBackWhenRestored() {
+        create("one", inPool(60));
+        apply(new DeleteTopic(NOW, "one", NOW + 1000));
+        create("two", inPool(POOL));
+
+        apply(RestoreOrPurgeDeleted.ofTopic(NOW, 1, UndoWindow.Action.BACK, 0, 0, "one"));
+
+        assertThat(storedReserve("one")).isEqualTo(60);
+        assertThat(storedReserve("two")).isEqualTo(POOL);
+    }
+}
