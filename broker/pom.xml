@@ -53,6 +53,13 @@
     </dependency>
     <dependency>
       <groupId>io.argosy</groupId>
+      <artifactId>argosy-archive</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.argosy</groupId>
       <artifactId>argosy-namesrv</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

@@ -51,7 +51,7 @@ final class BackupReplayer implements Closeable {
     record Progress(
             RestoreState state, int percent, Optional<LogPosition> position, long loadedMillis, String problem) {}
 
-    /** A replay that is under way, and the indexes against which its progress is measured. */
+    /** A running replay, and the indexes against which its progress is measured. */
     private record Pass(EntryReader reader, long fromIndex, long endIndex) {}
 
     private final RestoreConfig config;

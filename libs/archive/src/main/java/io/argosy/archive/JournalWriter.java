@@ -127,8 +127,8 @@ public final class JournalWriter {
             throw new IllegalArgumentException(
                     "checkpoint at " + index + " that needs entries from " + neededFromIndex);
         }
-        // Do not reuse stored file pieces from a checkpoint of the timeline (log history) that this one branched off.
-        // Those pieces are deleted when that timeline expires.
+        // Do not reuse file pieces from a checkpoint of the parent timeline, because the pieces are deleted when the
+        // parent expires.
         Optional<Checkpoint> base = newestCheckpoint(head())
                 .filter(newest -> reusePieces && newest.manifest().key().startsWith(layout.root()));
         long neededFrom = Math.min(neededFromIndex, index + 1);

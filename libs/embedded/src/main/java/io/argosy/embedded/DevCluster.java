@@ -1,5 +1,6 @@
 package io.argosy.embedded;
 
+import java.time.Duration;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ReplicaAddresses;
@@ -45,6 +46,9 @@ public final class DevCluster implements AutoCloseable {
      * after that port was found free.
      */
     private static final int PORT_ATTEMPTS = 20;
+
+    /** Shorter than in production, so that the backup has nearly everything when the developer stops the cluster. */
+    private static final Duration BACKUP_INTERVAL = Duration.ofSeconds(1);
 
     /**
      * Whether the cluster is for development or for tests, which determines its log segment size and election timeouts.
@@ -272,7 +276,7 @@ public final class DevCluster implements AutoCloseable {
                             List.of(ports.namesrvAt(1)))
                     .withGroup(name(group))
                     .withTls(ENCRYPTION)
-                    .withBackup(BackupConfig.toDirectory(secretFile.resolveSibling("backup")))
+                    .withBackup(BackupConfig.toDirectory(secretFile.resolveSibling("backup"), BACKUP_INTERVAL, BackupConfig.DEFAULT.checkpointInterval()))
                     .withRaft(purpose.raft(advertised.size()))
                     .withListen(new BrokerConfig.Listen(
                             hosts.listen(addresses.client()), addresses.peer(), hosts.listen(addresses.admin()), ops));

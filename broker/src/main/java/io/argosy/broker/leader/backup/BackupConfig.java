@@ -40,13 +40,13 @@ public record BackupConfig(
         public static final S3 DEFAULT = new S3(Optional.empty(), Optional.empty(), false, "If-None-Match: *");
     }
 
-    /** Returns the default settings for a backup to a directory. */
-    public static BackupConfig toDirectory(Path directory) {
+    /** Returns the settings for an unencrypted backup to a directory. */
+    public static BackupConfig toDirectory(Path directory, Duration interval, Duration checkpointInterval) {
         return new BackupConfig(
                 Optional.of("file:" + directory.toAbsolutePath()),
                 Optional.empty(),
-                DEFAULT.interval,
-                DEFAULT.checkpointInterval,
+                interval,
+                checkpointInterval,
                 0,
                 S3.DEFAULT);
     }
@@ -60,10 +60,5 @@ public record BackupConfig(
     /** Reads the encryption keys from the key file. */
     public ArchiveKeys loadKeys() throws IOException {
         return keyFile.isPresent() ? ArchiveKeys.load(keyFile.get()) : ArchiveKeys.NONE;
-    }
-
-    /** Returns a copy with other intervals. */
-    public BackupConfig withIntervals(Duration chunks, Duration checkpoints) {
-        return new BackupConfig(url, keyFile, chunks, checkpoints, bytesPerSecond, s3);
     }
 }

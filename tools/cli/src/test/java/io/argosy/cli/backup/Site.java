@@ -79,7 +79,7 @@ final class Site implements AutoCloseable {
                         id.replica, own.addresses(), ops, directory, secret, List.of(namesrv.registrationAddress()))
                 .withGroup(id.group)
                 .withBackup(
-                        BackupConfig.toDirectory(backup).withIntervals(Duration.ofMillis(100), Duration.ofSeconds(2)))
+                        BackupConfig.toDirectory(backup, Duration.ofMillis(100), Duration.ofSeconds(2)))
                 .withRaft(new BrokerConfig.Raft(
                         RaftConfig.ElectionTiming.relaxed(own.addresses().size()),
                         RaftConfig.ReplicationLimits.DEFAULT,
