@@ -85,6 +85,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      */
     record Limits(int batchMax, long bytesMax, Duration longPolling) {}
 
+    /** A read position, with the UUID of the broker group in which it is valid. */
+    record Position(long offset, ByteString groupUuid) {}
+
     private final ClusterLink link;
     private final RequestHeaderSigner identity;
     private final String group;
@@ -192,20 +195,34 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * Returns the read positions that can be committed. Omits those in a broker group that has since been recreated or
      * restored from a backup.
      */
-    Map<QueueRef, Long> validPositions() {
-        Map<QueueRef, Long> positions = new LinkedHashMap<>();
+    Map<QueueRef, Position> validPositions() {
+        Map<QueueRef, Position> positions = new LinkedHashMap<>();
         locked(() -> {
             reloadIfReplaced();
             readers.values().stream()
                     .filter(reader -> !reader.reloading)
-                    .forEach(reader -> positions.put(reader.queue, reader.position));
+                    .forEach(reader -> positions.put(reader.queue, new Position(reader.position, groupUuid(reader.queue))));
         });
         return positions;
     }
 
     /**
+     * Returns the UUID of the broker group from which the queue's messages were last polled. Returns empty bytes if the
+     * UUID is unknown, or the queue is not being read.
+     */
+    ByteString groupUuid(QueueRef queue) {
+        lock.lock();
+        try {
+            return readers.containsKey(queue) ? groupUuids.getOrDefault(queue.group(), ByteString.EMPTY) : ByteString.EMPTY;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
      * Looks up the read positions again for each broker group whose UUID has changed. Such a broker group was restored
-     * from a backup or recreated, so the same offsets may now hold different messages.
+     * from a backup or recreated, so the same offsets may now hold different messages. A broker rejects
+     * reads that name an outdated UUID, so none of these messages arrives before the new UUID is known.
      */
     private void reloadIfReplaced() {
         for (Map.Entry<String, ByteString> known : groupUuids.entrySet()) {
@@ -738,7 +755,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                             queue.group(),
                             PULL,
                             request,
-                            identity,
+                            identity.expecting(queue.group(), link.uuid(queue.group())),
                             "reading " + queue,
                             longPolling.plus(link.settings().requestTimeout()),
                             ResponseCallback.of(

@@ -37,7 +37,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * bounded buffer. It is thread-safe, but only one thread may call {@link #poll}.
  *
  * <p>When a broker group is restored from a backup, its later offsets are used again for other messages. The consumer
- * then goes back to the committed offsets of that broker group, or to the beginning of a queue that has none.
+ * then goes back to the committed offsets of that broker group, or to the beginning of a queue that has none. A
+ * commit of an offset from before the restore fails with {@link ArgosyException.Refused}; continue to poll.
  */
 public final class PullConsumer implements AutoCloseable {
 
@@ -239,7 +240,7 @@ public final class PullConsumer implements AutoCloseable {
     public void commit() {
         List<CompletableFuture<UpdateOffsetResponse>> answers = new ArrayList<>();
         buffer.validPositions()
-                .forEach((queue, offset) -> answers.add(offsets.commit(queue, offset, offsets.defaultTimeout())));
+                .forEach((queue, position) -> answers.add(offsets.commit(queue, position.offset(), position.groupUuid(), offsets.defaultTimeout())));
         answers.forEach(ArgosyClient::await);
         shared.committed();
     }
@@ -255,7 +256,7 @@ public final class PullConsumer implements AutoCloseable {
         if (shared.topics().contains(queue.topic()) && !assigned().contains(queue)) {
             throw new IllegalStateException("another consumer of the group now reads " + queue);
         }
-        ArgosyClient.await(offsets.commit(queue, offset, offsets.defaultTimeout()));
+        ArgosyClient.await(offsets.commit(queue, offset, buffer.groupUuid(queue), offsets.defaultTimeout()));
     }
 
     /** Returns the consumer group's committed offset, or empty if the group has never committed one for this queue. */

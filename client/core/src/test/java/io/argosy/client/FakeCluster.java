@@ -1,5 +1,9 @@
 package io.argosy.client;
 
+import io.argosy.wire.route.GroupUuidInterceptor;
+import io.argosy.wire.route.DescribeClusterService;
+import java.util.UUID;
+import java.util.stream.IntStream;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -172,6 +176,8 @@ final class FakeCluster implements AutoCloseable {
     volatile BiFunction<Integer, FetchResponse, FetchResponse> fetchScript = (replica, answer) -> answer;
 
     private final Map<Integer, Messaging> current = new ConcurrentHashMap<>();
+    private volatile ByteString uuid = DescribeClusterService.bytes(new UUID(1, 1));
+    private volatile ByteString describedUuid = uuid;
     private int leader = 1;
     private long term = 1;
     private boolean paused;
@@ -197,6 +203,7 @@ final class FakeCluster implements AutoCloseable {
                 .addService(new Cluster())
                 .addService(new Calls())
                 .intercept(new ClientIds())
+                .intercept(new GroupUuidInterceptor(name -> Optional.of(uuid)))
                 .build()
                 .start();
     }
@@ -238,6 +245,21 @@ final class FakeCluster implements AutoCloseable {
 
     synchronized void topic(String name, int queueCount) {
         topics.put(name, queueCount);
+    }
+
+    /**
+     * Replaces the broker group by one with the same addresses and messages, but a new UUID. Leader lookups return the
+     * old UUID until {@link #describeNewUuid}, as if they were slower than the client's other requests.
+     */
+    void restore() {
+        IntStream.rangeClosed(1, ports.size()).forEach(this::kill);
+        uuid = DescribeClusterService.bytes(new UUID(2, 2));
+        IntStream.rangeClosed(1, ports.size()).forEach(this::restart);
+        leader(1);
+    }
+
+    void describeNewUuid() {
+        describedUuid = uuid;
     }
 
     synchronized void leader(int id) {
@@ -460,7 +482,7 @@ final class FakeCluster implements AutoCloseable {
         @Override
         public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
             GroupView.Builder group =
-                    GroupView.newBuilder().setName("g1").setGroupUuid(ByteString.copyFromUtf8("uuid"));
+                    GroupView.newBuilder().setName("g1").setGroupUuid(describedUuid);
             synchronized (FakeCluster.this) {
                 group.setTerm(term).setLeaderId(leader);
             }

@@ -1,5 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import com.google.protobuf.ByteString;
+import io.argosy.wire.route.GroupUuidInterceptor;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
@@ -184,6 +186,7 @@ public final class BrokerClientServer implements AutoCloseable {
         NettyServerBuilder builder = ClientListenerFactory.builder(
                         address, dependencies.tls(), dependencies.clientLimits(), remoting)
                 .intercept(new ArrivalTimeInterceptor(dependencies.clock()))
+                .intercept(new GroupUuidInterceptor(this::ownUuid))
                 .addServices(calls)
                 .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(dependencies.routes())));
         dependencies
@@ -191,6 +194,15 @@ public final class BrokerClientServer implements AutoCloseable {
                 .forEach(service -> builder.addService(
                         ServerInterceptors.intercept(ProtobufFieldLimit.applyTo(service.definition()), guard)));
         return builder.build();
+    }
+
+    /** Returns the UUID of this replica's broker group, if the group has the given name. */
+    private Optional<ByteString> ownUuid(String name) {
+        return dependencies.routes.ownGroups().stream()
+                .filter(group -> group.name().equals(name))
+                .flatMap(group -> group.groupUuid().stream())
+                .map(DescribeClusterService::bytes)
+                .findFirst();
     }
 
     /** Returns the replicas that the route table reports as connected and whose peer address is known. */

@@ -170,6 +170,8 @@ final class FailoverCall<Q, R> {
             switch (status.getCode()) {
                 case UNIMPLEMENTED, INVALID_ARGUMENT ->
                     fail(new CallFailure(Kind.REFUSED, 0, spec.what + " was rejected: " + last.getMessage()));
+                case FAILED_PRECONDITION ->
+                    fail(new CallFailure(Kind.REFUSED, 0, spec.what + " was rejected: " + status.getDescription()));
                 case RESOURCE_EXHAUSTED -> retryLater();
                 default -> {
                     // The request may already have been sent when the connection failed or the attempt timed out.

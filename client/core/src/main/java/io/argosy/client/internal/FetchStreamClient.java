@@ -289,7 +289,9 @@ public final class FetchStreamClient implements AutoCloseable {
 
         Stream(HostPort server) {
             this.server = server;
-            this.call = new GrpcCall<>(link, new GrpcCall.Spec<>(server, FETCH, CallOptions.DEFAULT, identity), this);
+            // A restored broker group rejects the stream until the client has looked up the group's new UUID.
+            RequestHeaderSigner signer = identity.expecting(group.name(), link.uuid(group.name()));
+            this.call = new GrpcCall<>(link, new GrpcCall.Spec<>(server, FETCH, CallOptions.DEFAULT, signer), this);
             call.start(INBOUND_MESSAGES);
         }
 

@@ -1,5 +1,8 @@
 package io.argosy.client.internal;
 
+import java.util.function.Consumer;
+import com.google.protobuf.ByteString;
+import io.argosy.wire.route.GroupUuidInterceptor;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.argosy.client.internal.ClientSettings.AccessKey;
@@ -49,6 +52,7 @@ public final class RequestHeaderSigner {
     private final String namespace;
     private final Optional<AccessKey> accessKey;
     private final InstantSource clock;
+    private final Consumer<Metadata> moreHeaders;
     private volatile Signed signed = new Signed("", "", Long.MIN_VALUE / 2);
 
     public RequestHeaderSigner(String clientId, ClientSettings settings) {
@@ -61,6 +65,27 @@ public final class RequestHeaderSigner {
         this.namespace = settings.namespace();
         this.accessKey = settings.accessKey();
         this.clock = settings.clock();
+        this.moreHeaders = headers -> {};
+    }
+
+    private RequestHeaderSigner(RequestHeaderSigner base, Consumer<Metadata> moreHeaders) {
+        this.clientId = base.clientId;
+        this.language = base.language;
+        this.namespace = base.namespace;
+        this.accessKey = base.accessKey;
+        this.clock = base.clock;
+        this.signed = base.signed;
+        this.moreHeaders = moreHeaders;
+    }
+
+    /**
+     * Returns a signer for calls that contain offsets. A broker rejects such a call if its broker group has been
+     * restored or recreated, and therefore no longer has the given UUID.
+     *
+     * @param groupUuid the UUID for which the offsets are valid; empty if unknown, which turns off the check
+     */
+    public RequestHeaderSigner expecting(String brokerGroup, ByteString groupUuid) {
+        return new RequestHeaderSigner(this, headers -> GroupUuidInterceptor.expect(headers, brokerGroup, groupUuid));
     }
 
     /**
@@ -89,6 +114,7 @@ public final class RequestHeaderSigner {
             headers.put(ClientHeaders.NAMESPACE, namespace);
         }
         accessKey.ifPresent(key -> sign(headers, key));
+        moreHeaders.accept(headers);
         return headers;
     }
 

@@ -1,5 +1,6 @@
 package io.argosy.client.internal.queues;
 
+import com.google.protobuf.ByteString;
 import io.argosy.client.QueueRef;
 import io.argosy.client.internal.ClusterLink;
 import io.argosy.client.internal.RequestHeaderSigner;
@@ -43,7 +44,12 @@ public final class OffsetClient {
         return link.settings().requestTimeout().multipliedBy(3);
     }
 
-    public CompletableFuture<UpdateOffsetResponse> commit(QueueRef queue, long offset, Duration timeout) {
+    /**
+     * Commits an offset, unless the queue's broker group has been restored or recreated since the offset was read.
+     *
+     * @param groupUuid the UUID that the broker group had then; empty to commit in any case
+     */
+    public CompletableFuture<UpdateOffsetResponse> commit(QueueRef queue, long offset, ByteString groupUuid, Duration timeout) {
         return link.request(
                 new RequestTarget.Group(queue.group()),
                 MessagingServiceGrpc.getUpdateOffsetMethod(),
@@ -52,7 +58,7 @@ public final class OffsetClient {
                         .setMessageQueue(proto(queue))
                         .setOffset(offset)
                         .build(),
-                identity,
+                identity.expecting(queue.group(), groupUuid),
                 "committing offset " + offset + " of " + queue,
                 timeout,
                 UpdateOffsetResponse::getStatus);

@@ -1,5 +1,6 @@
 package io.argosy.client.internal.queues;
 
+import com.google.protobuf.ByteString;
 import io.argosy.client.QueueRef;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.client.internal.ClusterLink;
@@ -403,9 +404,11 @@ public final class QueueAssignmentPoller {
         List<CompletableFuture<?>> commits = new ArrayList<>();
         for (HeldQueue hold : ended) {
             hold.state = State.ENDED;
+            // Read the UUID first, so that it cannot be newer than the position.
+            ByteString groupUuid = link.uuid(hold.queue.group());
             OptionalLong position = reading.end(hold.queue);
             if (finished && position.isPresent()) {
-                commits.add(commit(hold.queue, position.getAsLong()));
+                commits.add(commit(hold.queue, position.getAsLong(), groupUuid));
             }
         }
         CompletableFuture<Void> committed = CompletableFuture.allOf(commits.toArray(CompletableFuture<?>[]::new))
@@ -418,9 +421,9 @@ public final class QueueAssignmentPoller {
      * Commits an offset. Retries stop once this consumer has been out of contact with the leader long enough to lose
      * the queue. Another consumer may then have committed a later offset.
      */
-    private CompletableFuture<?> commit(QueueRef queue, long offset) {
+    private CompletableFuture<?> commit(QueueRef queue, long offset, ByteString groupUuid) {
         Duration left = Duration.ofNanos(Math.max(1, leaseEndNanos - link.nanoTime()));
-        return offsets.commit(queue, offset, left).handle((done, failure) -> {
+        return offsets.commit(queue, offset, groupUuid, left).handle((done, failure) -> {
             if (failure != null) {
                 log.warn(
                         "offset not committed: the next consumer will receive duplicates queue={} offset={} reason={}",

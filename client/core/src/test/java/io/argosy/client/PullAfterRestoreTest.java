@@ -1,0 +1,92 @@
+package io.argosy.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A pull consumer reaches a restored broker group before a leader lookup has returned the group's new UUID. */
+@Timeout(180)
+final class PullAfterRestoreTest {
+
+    private static final QueueRef QUEUE = new QueueRef("t", "g1", 0);
+
+    private FakeCluster cluster;
+    private ArgosyClient client;
+
+    @BeforeEach
+    void start() throws IOException {
+        cluster = new FakeCluster(1);
+        client = FakeCluster.patientClient(cluster.endpoints());
+    }
+
+    @AfterEach
+    void stop() {
+        client.close();
+        cluster.close();
+    }
+
+    /** Reads ten messages and commits six of them. Then restores the broker group, which gets five more. */
+    private void readAndRestore(PullConsumer consumer) {
+        LongStream.range(0, 10).forEach(i -> cluster.publish("t", "m" + i));
+        consumer.assign(QUEUE, 0);
+        assertThat(client.link().uuidNow("g1").join()).isNotEmpty();
+        assertThat(offsets(consumer, 10)).hasSize(10);
+        consumer.commit(QUEUE, 6);
+        cluster.restore();
+        LongStream.range(10, 15).forEach(i -> cluster.publish("t", "m" + i));
+        assertThat(consumer.endOffset(QUEUE)).isEqualTo(15);
+    }
+
+    private static List<Long> offsets(PullConsumer consumer, int count) {
+        List<Long> offsets = new ArrayList<>();
+        await().until(() -> {
+            consumer.poll(Duration.ofMillis(100)).forEach(message -> offsets.add(message.queueOffset()));
+            return offsets.size() >= count;
+        });
+        return offsets;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void nothingIsReadAtThePositionOfTheLostHistory(boolean filtered) {
+        Filter filter = filtered ? Filter.tags("a") : Filter.ALL;
+        try (PullConsumer consumer = client.pullConsumer("g").filter(filter).build()) {
+            readAndRestore(consumer);
+
+            assertThat(consumer.poll(Duration.ofMillis(400))).isEmpty();
+            cluster.describeNewUuid();
+
+            assertThat(offsets(consumer, 9)).containsExactly(6L, 7L, 8L, 9L, 10L, 11L, 12L, 13L, 14L);
+            consumer.commit();
+            assertThat(cluster.committed("g", "t", 0)).isEqualTo(15);
+        }
+    }
+
+    @Test
+    void positionOfTheLostHistoryIsNotCommitted() {
+        try (PullConsumer consumer = client.pullConsumer("g").build()) {
+            readAndRestore(consumer);
+
+            assertThatThrownBy(consumer::commit)
+                    .isInstanceOf(ArgosyException.Refused.class)
+                    .hasMessageContaining("was restored");
+            cluster.describeNewUuid();
+            assertThat(client.link().uuidNow("g1").join()).isNotEmpty();
+            assertThatThrownBy(() -> consumer.commit(QUEUE, 10)).hasMessageContaining("was restored");
+
+            assertThat(cluster.committed("g", "t", 0)).isEqualTo(6);
+        }
+    }
+}

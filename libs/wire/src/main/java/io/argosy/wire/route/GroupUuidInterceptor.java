@@ -1,0 +1,57 @@
+package io.argosy.wire.route;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Rejects a call that is meant for an earlier broker group with the same name. A broker group that is restored from a
+ * backup or created again gets a new UUID and reuses offsets, so a client's offsets are valid for one UUID only. A call
+ * without the header is not checked.
+ */
+public final class GroupUuidInterceptor implements ServerInterceptor {
+
+    /** The header with the UUID that the client expects (16 bytes), followed by the broker group's name in UTF-8. */
+    private static final Metadata.Key<byte[]> EXPECTED =
+            Metadata.Key.of("x-argosy-group-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+    private static final int UUID_BYTES = 16;
+
+    private final Function<String, Optional<ByteString>> uuids;
+
+    /** @param uuids returns the UUID of the named broker group, if this server is one of its replicas */
+    public GroupUuidInterceptor(Function<String, Optional<ByteString>> uuids) {
+        this.uuids = uuids;
+    }
+
+    /** Adds the header with which a call fails with FAILED_PRECONDITION if the broker group has another UUID. */
+    public static void expect(Metadata headers, String group, ByteString uuid) {
+        if (uuid.size() == UUID_BYTES) {
+            headers.put(EXPECTED, uuid.concat(ByteString.copyFromUtf8(group)).toByteArray());
+        }
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        byte[] header = headers.get(EXPECTED);
+        if (header != null && header.length > UUID_BYTES) {
+            ByteString expected = ByteString.copyFrom(header);
+            String group = expected.substring(UUID_BYTES).toStringUtf8();
+            if (uuids.apply(group).filter(own -> !expected.startsWith(own)).isPresent()) {
+                call.close(
+                        Status.FAILED_PRECONDITION.withDescription("broker group " + group + " was restored from a"
+                                + " backup or created again, so the consumer's offsets are invalid; its next poll"
+                                + " returns to the committed offsets"),
+                        new Metadata());
+                return new ServerCall.Listener<>() {};
+            }
+        }
+        return next.startCall(call, headers);
+    }
+}
