@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.backup;
 
+import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.archive.Archive;
 import io.argosy.archive.Checkpoint;
 import io.argosy.archive.CheckpointUpload;
@@ -36,6 +37,7 @@ final class ArchiveSession {
     private static final Logger log = LoggerFactory.getLogger(ArchiveSession.class);
 
     private enum Phase {
+        DISABLED,
         CHOOSING,
         OPENING,
         CHECKING,
@@ -59,7 +61,7 @@ final class ArchiveSession {
     private final BackupState initial;
 
     private final TimelineStarter starter;
-    private final Optional<ProgressReporter> reporter;
+    private Optional<ProgressReporter> reporter;
 
     /** Runs the requests that read or append to the backup's journal (its list of uploaded objects), one at a time. */
     private final TaskSlot journal;
@@ -97,7 +99,8 @@ final class ArchiveSession {
         this.reporter = initial.timeline().map(timeline -> new ProgressReporter(context, timeline.id()));
         this.journal = new TaskSlot(context);
         this.barrier = new TaskSlot(context);
-        this.phase = initial.timeline().filter(starter::isOwn).isPresent() ? Phase.OPENING : Phase.CHOOSING;
+        Phase first = initial.timeline().filter(starter::isOwn).isPresent() ? Phase.OPENING : Phase.CHOOSING;
+        this.phase = initial.mode().isArchiving() ? first : Phase.DISABLED;
         this.status = currentStatus();
     }
 
@@ -109,6 +112,7 @@ final class ArchiveSession {
     /** Starts every backup task that is due and can run now. */
     void advance() {
         switch (phase) {
+            case DISABLED -> starter.watchForTakeOver();
             case CHOOSING -> starter.advance();
             case OPENING -> openJournal();
             case CHECKING -> checkJournal();
@@ -291,6 +295,7 @@ final class ArchiveSession {
 
     private void sealed() {
         log.error("another cluster has taken over the backup, so this broker group stops serving clients");
+        reporter = reporter.or(() -> Optional.of(new ProgressReporter(context, RecordBackupProgress.NO_TIMELINE)));
         reporter.orElseThrow().changed();
         phase = Phase.SEALED;
     }

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the continuous backup while it is enabled and this replica is the leader. Also reports the backup's status, on
- * any replica. Schedules no work while the backup is disabled. Public methods are callable from any thread.
+ * any replica. While the backup is disabled, only checks whether a standby has taken over its last timeline. Public methods are callable from any thread.
  */
 public final class Archiver implements AutoCloseable {
 
@@ -136,7 +136,11 @@ public final class Archiver implements AutoCloseable {
 
     private Optional<SessionKey> wanted(Observed now) {
         LeadershipView.View view = dependencies.leadership.view();
-        return view.self() && now.state.mode().isArchiving()
+        // A standby can still take over the last timeline of a disabled backup, which must fence this broker group.
+        boolean mayBeTakenOver = now.state.mode() == BackupState.Mode.OFF
+                && now.state.parent().isPresent()
+                && dependencies.environment.config().url().isPresent();
+        return view.self() && (now.state.mode().isArchiving() || mayBeTakenOver)
                 ? Optional.of(new SessionKey(view.term(), now.generation))
                 : Optional.empty();
     }
@@ -213,7 +217,7 @@ public final class Archiver implements AutoCloseable {
         Optional<SessionKey> wanted = wanted(now);
         return BackupStatus.describe(
                 now.state,
-                running.filter(current -> wanted.equals(Optional.of(current.key)))
+                running.filter(current -> now.state.mode().isArchiving() && wanted.equals(Optional.of(current.key)))
                         .map(current -> current.session.status()),
                 dependencies.environment.config(),
                 dependencies.clock.millis());

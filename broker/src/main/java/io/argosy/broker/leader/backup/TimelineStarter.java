@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.backup;
 
+import java.time.Duration;
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveException;
 import io.argosy.archive.ExpiredTimelineException;
@@ -26,16 +27,20 @@ final class TimelineStarter {
 
     private static final Logger log = LoggerFactory.getLogger(TimelineStarter.class);
 
+    /** The interval at which a broker group whose backup was disabled checks the store for a take-over. */
+    private static final Duration DISABLED_POLL = Duration.ofMinutes(1);
+
     private final SessionContext context;
     private final BackupState state;
     private final Runnable takenOver;
     private final TaskSlot slot;
     private final UUID groupUuid;
     private final long recoveryEpoch;
+    private Optional<Long> polledNanos = Optional.empty();
 
     /**
      * @param takenOver called if it turns out that another cluster has taken over this broker group's backup; this can
-     *     be discovered after a forced Raft recovery
+     *     be discovered after a reset or a forced Raft recovery, and while the backup is disabled
      */
     TimelineStarter(SessionContext context, BackupState state, Runnable takenOver) {
         this.context = context;
@@ -58,7 +63,7 @@ final class TimelineStarter {
         // timelines will be closed to writes, and this order ensures that none of them belongs to a newer leader.
         slot.run(
                 "list the timelines",
-                this::openTimelines,
+                this::earlierTimelines,
                 earlier -> slot.await("confirm the leadership", context.confirmLeadership(), index -> {
                     if (context.state().timeline().equals(state.timeline())) {
                         slot.run("seal the previous timeline", () -> sealAll(earlier), Runnable::run);
@@ -66,19 +71,46 @@ final class TimelineStarter {
                 }));
     }
 
-    /**
-     * Returns this broker group's backup timelines (histories of the log) that are still open for writes. Runs on the
-     * I/O executor.
-     */
-    private List<UUID> openTimelines() throws IOException {
+    /** Checks periodically for a take-over while the backup is disabled. Never writes to the store. */
+    void watchForTakeOver() {
+        if (slot.isReady()
+                && polledNanos.map(nanos -> context.hasPassed(nanos, DISABLED_POLL)).orElse(true)) {
+            polledNanos = Optional.of(context.nanos());
+            slot.run("look for a take-over", this::findsTakeOver, found -> {
+                if (found) {
+                    takenOver.run();
+                }
+            });
+        }
+    }
+
+    /** Runs on the I/O executor. */
+    private boolean findsTakeOver() {
+        try {
+            return ownTimelines(context.environment.archive().open()).stream().anyMatch(TimelineStarter::isTakenOver);
+        } catch (IOException e) {
+            // This is no error, because an operator who has disabled the backup may also have removed the store.
+            log.debug("cannot look for a take-over of the disabled backup reason={}", e.toString());
+            return false;
+        }
+    }
+
+    private static boolean isTakenOver(JournalHead head) {
+        return head.seal().filter(seal -> seal.reason() == Seal.Reason.TAKE_OVER).isPresent();
+    }
+
+    private List<JournalHead> ownTimelines(Archive archive) throws IOException {
+        return archive.timelines().stream()
+                .map(Timeline::head)
+                .filter(head -> head.owner().groupUuid().equals(groupUuid))
+                .toList();
+    }
+
+    /** Returns the timelines that this broker group has written. Runs on the I/O executor. */
+    private List<JournalHead> earlierTimelines() throws IOException {
         Archive archive = context.environment.archive().open();
         try {
-            return archive.timelines().stream()
-                    .map(Timeline::head)
-                    .filter(head ->
-                            head.seal().isEmpty() && head.owner().groupUuid().equals(groupUuid))
-                    .map(JournalHead::timeline)
-                    .toList();
+            return ownTimelines(archive);
         } catch (ArchiveException e) {
             // Continue anyway. An unrelated, damaged timeline must not keep this broker group from being backed up.
             log.warn("earlier backup timelines stay unsealed, because one is unreadable: {}", e.getMessage());
@@ -91,12 +123,16 @@ final class TimelineStarter {
      * reuse the objects of the previous one. Runs on the I/O executor, and returns the step that the event loop must
      * run next.
      */
-    private Runnable sealAll(List<UUID> earlier) throws IOException {
+    private Runnable sealAll(List<JournalHead> earlier) throws IOException {
         Archive archive = context.environment.archive().open();
         boolean recovered = state.timeline().isPresent();
         Seal seal = new Seal(recovered ? Seal.Reason.RECOVERY : Seal.Reason.RESET, groupUuid, context.millis());
-        for (UUID id : earlier) {
-            archive.seal(id, seal);
+        for (JournalHead head : earlier) {
+            // A timeline accepts one seal only. Either this seal makes a simultaneous take-over fail, or the take-over
+            // came first and fences this broker group.
+            if (isTakenOver(head.seal().isPresent() ? head : archive.seal(head.timeline(), seal))) {
+                return takenOver;
+            }
         }
         Optional<Fork> fork = state.nextFork().filter(Fork::usable);
         Optional<JournalHead> parent;

@@ -8,7 +8,8 @@
  *
  * <pre>
  * phase      work                                          next phase
- * CHOOSING   seal earlier timelines, replicate a new one   (a new session)
+ * DISABLED   poll for a take-over of an earlier timeline   SEALED
+ * CHOOSING   seal earlier timelines, replicate a new one   (a new session); SEALED if a take-over came first
  * OPENING    read the journal, or write its first record   CHECKING; SEALED; DIVERGED if records are missing
  * CHECKING   confirm leadership, then compare the last     ARCHIVING; DIVERGED if they differ
  *            archived entry with the local log

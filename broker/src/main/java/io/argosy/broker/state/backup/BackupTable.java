@@ -125,6 +125,9 @@ public final class BackupTable implements CommandApplier {
     }
 
     private BackupState record(RecordBackupProgress command, long nowMillis) {
+        if (command.timeline().equals(RecordBackupProgress.NO_TIMELINE)) {
+            return command.takenOver() && state.timeline().isEmpty() ? state.withMode(Mode.TAKEN_OVER) : state;
+        }
         if (state.timeline().filter(own -> own.id().equals(command.timeline())).isEmpty()) {
             return state;
         }

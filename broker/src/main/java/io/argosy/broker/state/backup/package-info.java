@@ -8,7 +8,7 @@
  * ON            disable                            OFF
  * ON            hand-over                          HANDING_OVER
  * HANDING_OVER  cancel the hand-over               ON
- * ON, HANDING_OVER  the leader finds a seal        TAKEN_OVER
+ * all           the leader finds a take-over       TAKEN_OVER
  * all but OFF   reset                              ON, with a new timeline
  * all           the broker group is restored       ON with a new timeline after a take-over; OFF for a copy
  * </pre>

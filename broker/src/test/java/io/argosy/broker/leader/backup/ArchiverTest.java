@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.backup;
 
+import java.io.UncheckedIOException;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
@@ -73,7 +74,7 @@ final class ArchiverTest {
     }
 
     @Test
-    void schedulesNothingWhileBackupIsOff() {
+    void schedulesNothingWhileBackupIsOffAndNoStoreIsConfigured() {
         ArchivingReplica replica = start(List.of(), 0);
         assertThat(replica.hasScheduledTasks()).isFalse();
 
@@ -82,6 +83,63 @@ final class ArchiverTest {
 
         assertThat(replica.hasScheduledTasks()).isFalse();
         assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void takeOverFencesAGroupWhoseBackupWasDisabled() throws IOException {
+        BackupConfig withUrl = BackupConfig.toDirectory(directory, ofSeconds(5), ofHours(1));
+        ArchivingReplica replica = new ArchivingReplica(store, withUrl, directory, List.of(), 0);
+        assertThat(replica.hasScheduledTasks()).isFalse();
+        UUID timeline = timelineOf(enable(replica)).id();
+        replica.configure(Action.DISABLE, Duration.ZERO);
+        List<String> keys = store.keys();
+        replica.run(ofMinutes(2));
+        store.setFaults(DOWN);
+        replica.run(ofMinutes(2));
+        store.setFaults(FaultPolicy.NONE);
+        assertThat(store.keys()).isEqualTo(keys);
+        assertThat(replica.archiver.errors()).isZero();
+        assertThat(replica.status().getState()).isEqualTo(State.OFF);
+        assertThat(replica.status().getLagMillis()).isZero();
+
+        archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
+        replica.run(ofMinutes(1).plus(SETTLE));
+
+        assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
+    }
+
+    @Test
+    void resetThatPassedItsCheckJustBeforeATakeOverDoesNotEscapeTheFence() throws IOException {
+        ArchivingReplica replica = archiving();
+        takeOver(replica);
+
+        replica.configure(Action.RESET, Duration.ZERO);
+        replica.run(SETTLE);
+
+        assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
+        assertThat(archive.timelines()).hasSize(1);
+    }
+
+    @Test
+    void takeOverFencesTheGroupWhileAResetIsSealingTheTimeline() throws IOException {
+        ArchivingReplica replica = archiving();
+        UUID timeline = timelineOf(replica).id();
+        store.setFaults((operation, key) -> {
+            if (operation == Operation.CREATE) {
+                try {
+                    archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+            return Fault.NONE;
+        });
+
+        replica.configure(Action.RESET, Duration.ZERO);
+        replica.run(SETTLE);
+
+        assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
+        assertThat(archive.timelines()).hasSize(1);
     }
 
     @Test

@@ -82,7 +82,7 @@ final class BackupSettingsCommands {
         protected ClusterChange change() {
             confirmation.require(
                     common.cluster(),
-                    () -> "new messages will not be backed up, and a standby cluster can no longer fence this cluster");
+                    () -> "new messages will not be backed up, and a standby cluster will no longer receive them");
             return new ChangeBackup(Action.DISABLE);
         }
     }
