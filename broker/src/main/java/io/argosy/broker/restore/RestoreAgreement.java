@@ -106,11 +106,19 @@ final class RestoreAgreement {
         }
     }
 
-    private boolean hasRunningGroup(Peer peer) {
+    /** Returns the peer's status if the peer runs as an ordinary broker with the data of this broker group. */
+    private Optional<DescribeReplicaResponse> withData(Peer peer) {
         return peer.running()
-                        .filter(broker -> broker.getGroupName().equals(config.groupName()))
-                        .filter(broker -> !broker.getGroupUuid().isEmpty())
-                        .isPresent()
+                .filter(broker -> broker.getGroupName().equals(config.groupName()))
+                .filter(broker -> !broker.getGroupUuid().isEmpty());
+    }
+
+    /**
+     * Returns whether the peer belongs to a working broker group, or to one that is being promoted. Data without a
+     * leader does not count, because that is what a forgotten data directory looks like.
+     */
+    private boolean hasRunningGroup(Peer peer) {
+        return withData(peer).filter(broker -> broker.getLeaderId() != 0).isPresent()
                 || peer.restoring()
                         .filter(response -> response.getGroupName().equals(config.groupName()))
                         .filter(response -> response.getRecord().hasPromotion())
@@ -118,6 +126,10 @@ final class RestoreAgreement {
     }
 
     private Optional<String> whyNotRestoring(Peer peer) {
+        if (withData(peer).isPresent()) {
+            return Optional.of("still has the data of the broker group, which has no leader (to restore, stop that"
+                    + " replica, move its data directory aside, and start it again)");
+        }
         if (peer.restoring().isEmpty()) {
             return Optional.of(peer.running().isPresent() ? "runs without restore.from" : peer.failure());
         }

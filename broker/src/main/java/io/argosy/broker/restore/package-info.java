@@ -6,7 +6,7 @@
  * <p>The states of a replica, which {@link io.argosy.broker.restore.RestoreFile} stores:
  * <pre>
  * from      to        trigger
- * empty     (broker)  another replica already runs, or has accepted a promotion: this one starts as an empty broker
+ * empty     (broker)  another replica has a leader, or has accepted a promotion: this one starts as an empty broker
  * empty     member    all other replicas are restoring; the lowest ID creates the membership, and the others copy it
  * member    accepted  an operator promotes at this replica, or another replica has accepted a promotion
  * accepted  decided   a majority has accepted the same promotion, or another replica reports a decision

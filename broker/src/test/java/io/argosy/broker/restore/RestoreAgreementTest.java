@@ -1,5 +1,7 @@
 package io.argosy.broker.restore;
 
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.DescribeReplicaResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.restore.RestorePeers.Peer;
@@ -23,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Lets three replicas exchange their records on the test's thread, after simultaneous promotions. */
+/** Lets three replicas exchange their records on the test's thread. */
 final class RestoreAgreementTest {
 
     @TempDir
@@ -34,22 +36,26 @@ final class RestoreAgreementTest {
 
     @BeforeEach
     void agreeOnTheMembership() throws IOException {
-        InetSocketAddress unused = InetSocketAddress.createUnresolved("localhost", 1);
         for (int id = 1; id <= 3; id++) {
-            RaftConfig raft = new RaftConfig(
-                    "g1",
-                    new ReplicaId(id),
-                    Map.of(new ReplicaId(1), unused, new ReplicaId(2), unused, new ReplicaId(3), unused),
-                    unused,
-                    directory.resolve("replica" + id),
-                    RaftConfig.ElectionTiming.DEFAULT,
-                    RaftConfig.ReplicationLimits.DEFAULT,
-                    new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
+            RaftConfig raft = config(id, "replica" + id);
             RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataFolder());
             files.add(file);
             agreements.add(new RestoreAgreement(raft, file, UUID::randomUUID));
         }
         poll(1, 2, 3);
+    }
+
+    private RaftConfig config(int id, String dataDirectory) {
+        InetSocketAddress unused = InetSocketAddress.createUnresolved("localhost", 1);
+        return new RaftConfig(
+                    "g1",
+                    new ReplicaId(id),
+                    Map.of(new ReplicaId(1), unused, new ReplicaId(2), unused, new ReplicaId(3), unused),
+                    unused,
+                    directory.resolve(dataDirectory),
+                    RaftConfig.ElectionTiming.DEFAULT,
+                    RaftConfig.ReplicationLimits.DEFAULT,
+                    new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
     }
 
     /** Lets the given replicas poll in this order. The other replicas are unreachable. */
@@ -95,6 +101,41 @@ final class RestoreAgreementTest {
                 .filter(RestoreRecord::getDecided)
                 .map(record -> record.getPromotion().getId())
                 .toList();
+    }
+
+    /** Returns replica 2 as an ordinary broker with the data of an existing broker group. */
+    private static Peer runningBroker(int leaderId) {
+        var broker = DescribeReplicaResponse.newBuilder()
+                .setGroupName("g1")
+                .setGroupUuid(ByteString.copyFromUtf8("an earlier group"))
+                .setLeaderId(leaderId);
+        return new Peer(2, HostPort.parse("localhost:1"), Optional.empty(), Optional.of(broker.build()), "");
+    }
+
+    @Test
+    void oneForgottenDataDirectoryIsNamedAndOnlyDelaysTheRestore() throws IOException {
+        RaftConfig raft = config(1, "empty");
+        RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataFolder());
+        RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
+
+        agreement.update(List.of(runningBroker(0), peer(3, true)));
+        assertThat(agreement.groupExists()).isFalse();
+        assertThat(agreement.waitingFor()).contains("replica 2", "move its data directory aside");
+        assertThat(file.membership()).isEmpty();
+
+        agreement.update(List.of(peer(2, true), peer(3, true)));
+        assertThat(file.membership()).isPresent();
+    }
+
+    @Test
+    void emptyReplicaOfAGroupWithALeaderRestoresNothing() throws IOException {
+        RaftConfig raft = config(1, "empty");
+        RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataFolder());
+        RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
+
+        agreement.update(List.of(runningBroker(3), peer(3, false)));
+
+        assertThat(agreement.groupExists()).isTrue();
     }
 
     @Test
