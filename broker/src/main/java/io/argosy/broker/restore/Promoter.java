@@ -6,11 +6,15 @@ import io.argosy.archive.JournalHead;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
+import io.argosy.broker.protocol.admin.AuditRecorder;
 import io.argosy.broker.restore.BackupReplayer.Progress;
 import io.argosy.broker.restore.RestorePeers.Peer;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
+import io.argosy.proto.v1.ChangeNote;
+import io.argosy.proto.v1.NoteKind;
+import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreState;
 import io.argosy.proto.v1.SyncStandbyResponse;
@@ -67,10 +71,13 @@ record Promoter(
     /**
      * Proposes to end the restore (a promotion). Returns the promotion that this replica has accepted, which is an
      * earlier one if the request is a retry.
+     *
+     * @param caller the operator, for the audit log
      */
-    Promotion promote(boolean takeOver) throws PromotionRejectedException, IOException {
+    Promotion promote(boolean takeOver, PassedOnBy caller) throws PromotionRejectedException, IOException {
         Membership membership =
                 file.membership().orElseThrow(() -> new PromotionRejectedException(agreement.waitingFor()));
+        peers.awaitConnections();
         List<Peer> responses = peers.ask(false);
         agreement.update(responses);
         if (!file.record().hasPromotion()) {
@@ -83,7 +90,7 @@ record Promoter(
             try {
                 Progress progress = replayer.catchUp();
                 requireReplayed(progress, takeOver);
-                agreement.accept(propose(takeOver, progress)
+                agreement.accept(propose(takeOver, progress, caller)
                         .setReplacedGroupUuid(replaced)
                         .build());
             } finally {
@@ -181,7 +188,7 @@ record Promoter(
                 .orElseThrow(() -> new IOException(config.from() + " contains no backup"));
     }
 
-    private Promotion.Builder propose(boolean takeOver, Progress progress) throws IOException {
+    private Promotion.Builder propose(boolean takeOver, Progress progress, PassedOnBy caller) throws IOException {
         String timeline = file.record().getTimeline();
         LogPosition end = progress.position().orElseThrow();
         if (progress.state() == RestoreState.RESTORE_STATE_FAILED) {
@@ -228,6 +235,14 @@ record Promoter(
             }
             warning = warning.isEmpty() ? String.valueOf(e.getMessage()) : warning;
         }
+        ChangeNote event = ChangeNote.newBuilder()
+                .setKind(NoteKind.NOTE_KIND_CHANGE)
+                .setBy(caller)
+                .setAction("promote broker group")
+                .setDetails((takeOver ? "take-over" : "copy") + ", restored to " + end.time() + ", last index "
+                        + end.index() + ", timeline " + timeline)
+                .build();
+        commands.addAll(AuditRecorder.commandsOfCompletedChange(event, nowMillis));
         return Promotion.newBuilder()
                 .setId(random.nextLong())
                 .setTakeOver(takeOver)

@@ -6,6 +6,7 @@ import io.argosy.broker.protocol.admin.AdminResponses;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.PromoteStandbyRequest;
 import io.argosy.proto.v1.PromoteStandbyResponse;
 import io.argosy.proto.v1.StandbyGrpc;
@@ -15,6 +16,7 @@ import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.grpc.DaemonThreads;
 import io.argosy.wire.grpc.GracefulGrpcShutdown;
 import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.name.HostPortFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -24,6 +26,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,16 +94,23 @@ public final class RestoreListener implements AutoCloseable {
                         failure(AdminCode.ADMIN_CODE_NO_LEADER, "an earlier promotion request is still running"));
                 return;
             }
+            PassedOnBy operator = PassedOnBy.newBuilder()
+                    .setPrincipal(Objects.requireNonNullElse(PeerAuthenticator.PRINCIPAL.get(), ""))
+                    .setAddress(
+                            PeerAuthenticator.REMOTE_ADDRESS.get() instanceof InetSocketAddress remote
+                                    ? HostPortFormat.text(remote)
+                                    : "")
+                    .build();
             log.info(
                     "promotion requested takeOver={} by={} from={}",
                     request.getTakeOver(),
-                    PeerAuthenticator.PRINCIPAL.get(),
-                    PeerAuthenticator.REMOTE_ADDRESS.get());
+                    operator.getPrincipal(),
+                    operator.getAddress());
             DaemonThreads.named("restore-promotion")
                     .newThread(() -> {
                         PromoteStandbyResponse response;
                         try {
-                            response = promoteNow(request.getTakeOver());
+                            response = promoteNow(request.getTakeOver(), operator);
                         } finally {
                             promoting.set(false);
                         }
@@ -110,11 +120,11 @@ public final class RestoreListener implements AutoCloseable {
         }
     }
 
-    private PromoteStandbyResponse promoteNow(boolean takeOver) {
+    private PromoteStandbyResponse promoteNow(boolean takeOver, PassedOnBy operator) {
         try {
             return PromoteStandbyResponse.newBuilder()
                     .setStatus(AdminResponses.OK)
-                    .setPromotion(replica.promote(takeOver))
+                    .setPromotion(replica.promote(takeOver, operator))
                     .build();
         } catch (PromotionRejectedException e) {
             return failure(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, String.valueOf(e.getMessage()));

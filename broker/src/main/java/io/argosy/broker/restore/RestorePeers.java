@@ -10,6 +10,7 @@ import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.PeerProver;
 import io.argosy.wire.grpc.UnaryResponseFuture;
 import io.grpc.CallOptions;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -61,6 +62,32 @@ final class RestorePeers implements AutoCloseable {
                 id,
                 prover.connect(
                         InetSocketAddress.createUnresolved(address.host(), address.port()), RESPONSE_BYTES_MAX)));
+    }
+
+    /**
+     * Blocks until all replicas are connected, or one request timeout has passed. After a failed connection attempt,
+     * gRPC fails every request at once until it has connected again. {@link #ask} alone would therefore miss a replica
+     * that has just started.
+     */
+    void awaitConnections() {
+        CompletableFuture<?>[] connected = channels.values().stream()
+                .map(channel -> {
+                    CompletableFuture<Boolean> ready = new CompletableFuture<>();
+                    channel.resetConnectBackoff();
+                    completeWhenReady(channel, ready);
+                    return ready.completeOnTimeout(false, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                })
+                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture.allOf(connected).join();
+    }
+
+    private static void completeWhenReady(ManagedChannel channel, CompletableFuture<Boolean> ready) {
+        ConnectivityState state = channel.getState(true);
+        if (state == ConnectivityState.READY || state == ConnectivityState.SHUTDOWN) {
+            ready.complete(state == ConnectivityState.READY);
+        } else if (!ready.isDone()) {
+            channel.notifyWhenStateChanged(state, () -> completeWhenReady(channel, ready));
+        }
     }
 
     /**

@@ -3,6 +3,7 @@ package io.argosy.broker.restore;
 import io.argosy.archive.LogPosition;
 import io.argosy.broker.restore.BackupReplayer.Progress;
 import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreInfo;
 import io.argosy.proto.v1.RestoreRecord;
@@ -193,11 +194,12 @@ public final class RestoringReplica implements Closeable {
      * replica has accepted the promotion. The remaining steps run in the background.
      *
      * @param takeOver whether to stop the original broker group and continue its backup
+     * @param caller the operator, for the audit log
      * @throws IOException if the backup or the data directory is inaccessible; the call can be repeated
      */
-    public Promotion promote(boolean takeOver) throws PromotionRejectedException, IOException {
+    public Promotion promote(boolean takeOver, PassedOnBy caller) throws PromotionRejectedException, IOException {
         synchronized (promoter) {
-            return RestoreFile.withoutCommands(promoter.promote(takeOver));
+            return RestoreFile.withoutCommands(promoter.promote(takeOver, caller));
         }
     }
 

@@ -19,14 +19,25 @@ import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.store.RocksStateStore;
+import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.StandbyGrpc;
+import io.argosy.proto.v1.SyncStandbyRequest;
+import io.argosy.proto.v1.SyncStandbyResponse;
 import io.argosy.raft.EntryType;
+import io.argosy.raft.FreePort;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerAuthenticator;
 import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -36,9 +47,11 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -56,6 +69,9 @@ final class PromoterTest {
     private static final UUID SECOND = new UUID(1, 2);
     private static final TimelineOwner PRIMARY = new TimelineOwner(new UUID(2, 1), 0);
     private static final Seal RESET = new Seal(Seal.Reason.RESET, PRIMARY.groupUuid(), MILLIS);
+    private static final ClusterSecret SECRET =
+            ClusterSecret.of("a secret for this test".getBytes(StandardCharsets.UTF_8));
+    private static final PassedOnBy OPERATOR = PassedOnBy.getDefaultInstance();
 
     @TempDir
     private Path directory;
@@ -109,11 +125,18 @@ final class PromoterTest {
 
     /** Starts the standby, and replays until it has to wait. */
     private Promoter standby(Optional<UUID> timeline) throws IOException {
+        return standby(timeline, new TreeMap<>());
+    }
+
+    /** @param others the admin addresses of the other replicas, which have agreed on the membership */
+    private Promoter standby(Optional<UUID> timeline, SortedMap<Integer, HostPort> others) throws IOException {
         InetSocketAddress unusedAddress = InetSocketAddress.createUnresolved("localhost", 1);
+        Map<ReplicaId, InetSocketAddress> replicas = new HashMap<>(Map.of(new ReplicaId(1), unusedAddress));
+        others.keySet().forEach(id -> replicas.put(new ReplicaId(id), unusedAddress));
         RaftConfig raft = new RaftConfig(
                 "g1",
                 new ReplicaId(1),
-                Map.of(new ReplicaId(1), unusedAddress),
+                replicas,
                 unusedAddress,
                 directory.resolve("standby"),
                 RaftConfig.ElectionTiming.DEFAULT,
@@ -132,17 +155,13 @@ final class PromoterTest {
         do {
             wait = replayer.step();
         } while (wait.isZero());
-        PeerProver prover = new PeerProver(
-                ClusterSecret.of("a secret for this test".getBytes(StandardCharsets.UTF_8)),
-                "g1/1",
-                new SecureRandom(),
-                Duration.ofSeconds(1));
+        PeerProver prover = new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60));
         return new Promoter(
                 config,
                 true,
                 opener,
                 file,
-                new RestorePeers(new TreeMap<>(), prover),
+                new RestorePeers(others, prover),
                 agreement,
                 replayer,
                 () -> Instant.ofEpochMilli(MILLIS),
@@ -165,6 +184,34 @@ final class PromoterTest {
     }
 
     @Test
+    void replicaThatHasJustStartedCountsTowardTheMajority() throws Exception {
+        HostPort address = new HostPort("127.0.0.1", FreePort.address().getPort());
+        Promoter promoter = standby(Optional.empty(), new TreeMap<>(Map.of(2, address)));
+        NettyServerBuilder builder = PeerEndpoints.listener(address.resolve(), 1 << 20);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).guard(builder);
+        builder.addService(new StandbyGrpc.StandbyImplBase() {
+            @Override
+            public void sync(SyncStandbyRequest request, StreamObserver<SyncStandbyResponse> caller) {
+                caller.onNext(SyncStandbyResponse.newBuilder()
+                        .setGroupName("g1")
+                        .setReplicaId(2)
+                        .setRecord(promoter.file().record())
+                        .build());
+                caller.onCompleted();
+            }
+        });
+        Server second = builder.build();
+        try (RestorePeers peers = promoter.peers()) {
+            assertThat(peers.ask(false).get(0).failure()).isEqualTo("does not respond");
+            second.start();
+
+            assertThat(promoter.promote(false, OPERATOR).getEndIndex()).isEqualTo(2);
+        } finally {
+            second.shutdownNow();
+        }
+    }
+
+    @Test
     void replayDoesNotPassTheEndOfACopyWhileThePrimaryWrites() throws Exception {
         Promoter promoter = standby(Optional.empty());
         // Whenever the promotion lists the timelines, the primary writes and the replay thread gets a turn.
@@ -182,7 +229,7 @@ final class PromoterTest {
         };
         store.setFaults(interleave);
 
-        Promotion promotion = promoter.promote(false);
+        Promotion promotion = promoter.promote(false, OPERATOR);
 
         assertThat(primary.head().last().index()).isGreaterThan(promotion.getEndIndex());
         assertThat(replayedIndex()).isEqualTo(promotion.getEndIndex());
@@ -194,7 +241,7 @@ final class PromoterTest {
         Promoter promoter = standby(Optional.empty());
         store.setFaults((operation, key) -> key.contains("/users/") ? Fault.DROP_REQUEST : Fault.NONE);
 
-        assertThatThrownBy(() -> promoter.promote(true)).hasMessageContaining("injected fault");
+        assertThatThrownBy(() -> promoter.promote(true, OPERATOR)).hasMessageContaining("injected fault");
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
         var unused = replayer().step();
 
@@ -206,7 +253,7 @@ final class PromoterTest {
         Promoter promoter = standby(Optional.empty());
         archive.seal(FIRST, RESET);
 
-        assertThatThrownBy(() -> promoter.promote(true))
+        assertThatThrownBy(() -> promoter.promote(true, OPERATOR))
                 .isInstanceOf(PromotionRejectedException.class)
                 .hasMessageContainingAll("cannot be fenced", "--copy");
     }
@@ -217,7 +264,8 @@ final class PromoterTest {
         String users = keyContaining("/users/");
         store.delete(users);
 
-        assertThat(standby(Optional.empty()).promote(true).getWarning()).contains(users);
+        assertThat(standby(Optional.empty()).promote(true, OPERATOR).getWarning())
+                .contains(users);
     }
 
     @Test
@@ -226,7 +274,8 @@ final class PromoterTest {
         String record = keyContaining(SECOND + "/journal/");
         store.overwrite(record, new byte[1]);
 
-        assertThat(standby(Optional.of(FIRST)).promote(true).getWarning()).contains(record);
+        assertThat(standby(Optional.of(FIRST)).promote(true, OPERATOR).getWarning())
+                .contains(record);
     }
 
     @Test
@@ -235,7 +284,7 @@ final class PromoterTest {
         String record = keyContaining(SECOND + "/journal/");
         store.overwrite(record, new byte[1]);
 
-        assertThatThrownBy(() -> standby(Optional.empty()).promote(false))
+        assertThatThrownBy(() -> standby(Optional.empty()).promote(false, OPERATOR))
                 .hasMessageContainingAll(record, "restore.timeline", "out of the store");
     }
 
@@ -245,7 +294,7 @@ final class PromoterTest {
         archive.seal(FIRST, RESET);
         begin(SECOND, MILLIS + 1);
 
-        assertThat(promoter.promote(true).getWarning()).contains(SECOND.toString());
+        assertThat(promoter.promote(true, OPERATOR).getWarning()).contains(SECOND.toString());
     }
 
     @Test
@@ -255,7 +304,7 @@ final class PromoterTest {
         primary.commitGap(new LogPosition(10, 1, MILLIS, 0), MILLIS);
         append();
 
-        Promotion promotion = promoter.promote(true);
+        Promotion promotion = promoter.promote(true, OPERATOR);
 
         assertThat(promotion.getEndIndex()).isEqualTo(3);
         assertThat(promotion.getWarning()).contains("entry 11");
@@ -266,7 +315,7 @@ final class PromoterTest {
         Promoter promoter = standby(Optional.empty());
         append();
 
-        Promotion promotion = promoter.promote(true);
+        Promotion promotion = promoter.promote(true, OPERATOR);
 
         assertThat(promotion.getEndIndex()).isEqualTo(3);
         assertThat(promotion.getWarning()).isEmpty();
@@ -277,7 +326,7 @@ final class PromoterTest {
         archive.seal(FIRST, RESET);
         begin(SECOND, MILLIS + 1);
 
-        assertThatThrownBy(() -> standby(Optional.empty()).promote(false))
+        assertThatThrownBy(() -> standby(Optional.empty()).promote(false, OPERATOR))
                 .hasMessageContainingAll("no checkpoint", "restore.timeline", FIRST.toString());
     }
 }

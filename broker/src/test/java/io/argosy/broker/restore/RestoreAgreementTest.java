@@ -1,10 +1,10 @@
 package io.argosy.broker.restore;
 
-import com.google.protobuf.ByteString;
-import io.argosy.proto.v1.DescribeReplicaResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.argosy.broker.restore.RestorePeers.Peer;
+import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.Promotion;
 import io.argosy.proto.v1.RestoreRecord;
 import io.argosy.proto.v1.SyncStandbyResponse;
@@ -48,14 +48,14 @@ final class RestoreAgreementTest {
     private RaftConfig config(int id, String dataDirectory) {
         InetSocketAddress unused = InetSocketAddress.createUnresolved("localhost", 1);
         return new RaftConfig(
-                    "g1",
-                    new ReplicaId(id),
-                    Map.of(new ReplicaId(1), unused, new ReplicaId(2), unused, new ReplicaId(3), unused),
-                    unused,
-                    directory.resolve(dataDirectory),
-                    RaftConfig.ElectionTiming.DEFAULT,
-                    RaftConfig.ReplicationLimits.DEFAULT,
-                    new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
+                "g1",
+                new ReplicaId(id),
+                Map.of(new ReplicaId(1), unused, new ReplicaId(2), unused, new ReplicaId(3), unused),
+                unused,
+                directory.resolve(dataDirectory),
+                RaftConfig.ElectionTiming.DEFAULT,
+                RaftConfig.ReplicationLimits.DEFAULT,
+                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
     }
 
     /** Lets the given replicas poll in this order. The other replicas are unreachable. */

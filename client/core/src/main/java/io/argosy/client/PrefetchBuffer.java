@@ -201,7 +201,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             reloadIfReplaced();
             readers.values().stream()
                     .filter(reader -> !reader.reloading)
-                    .forEach(reader -> positions.put(reader.queue, new Position(reader.position, groupUuid(reader.queue))));
+                    .forEach(reader ->
+                            positions.put(reader.queue, new Position(reader.position, groupUuid(reader.queue))));
         });
         return positions;
     }
@@ -213,7 +214,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     ByteString groupUuid(QueueRef queue) {
         lock.lock();
         try {
-            return readers.containsKey(queue) ? groupUuids.getOrDefault(queue.group(), ByteString.EMPTY) : ByteString.EMPTY;
+            return readers.containsKey(queue)
+                    ? groupUuids.getOrDefault(queue.group(), ByteString.EMPTY)
+                    : ByteString.EMPTY;
         } finally {
             lock.unlock();
         }

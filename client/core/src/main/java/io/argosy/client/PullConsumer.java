@@ -240,7 +240,8 @@ public final class PullConsumer implements AutoCloseable {
     public void commit() {
         List<CompletableFuture<UpdateOffsetResponse>> answers = new ArrayList<>();
         buffer.validPositions()
-                .forEach((queue, position) -> answers.add(offsets.commit(queue, position.offset(), position.groupUuid(), offsets.defaultTimeout())));
+                .forEach((queue, position) -> answers.add(
+                        offsets.commit(queue, position.offset(), position.groupUuid(), offsets.defaultTimeout())));
         answers.forEach(ArgosyClient::await);
         shared.committed();
     }

@@ -1,9 +1,5 @@
 package io.argosy.client;
 
-import io.argosy.wire.route.GroupUuidInterceptor;
-import io.argosy.wire.route.DescribeClusterService;
-import java.util.UUID;
-import java.util.stream.IntStream;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -71,6 +67,8 @@ import io.argosy.wire.batch.CompactBatchCursor;
 import io.argosy.wire.bulk.InboundProduceRequest;
 import io.argosy.wire.bulk.ProduceFetchRpcDescriptors;
 import io.argosy.wire.protocol.ProtoTimes;
+import io.argosy.wire.route.DescribeClusterService;
+import io.argosy.wire.route.GroupUuidInterceptor;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
@@ -96,6 +94,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -103,6 +102,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -481,8 +481,7 @@ final class FakeCluster implements AutoCloseable {
     private final class Cluster extends ClusterGrpc.ClusterImplBase {
         @Override
         public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> answer) {
-            GroupView.Builder group =
-                    GroupView.newBuilder().setName("g1").setGroupUuid(describedUuid);
+            GroupView.Builder group = GroupView.newBuilder().setName("g1").setGroupUuid(describedUuid);
             synchronized (FakeCluster.this) {
                 group.setTerm(term).setLeaderId(leader);
             }

@@ -1,6 +1,5 @@
 package io.argosy.embedded;
 
-import java.time.Duration;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ReplicaAddresses;
@@ -21,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -276,7 +276,10 @@ public final class DevCluster implements AutoCloseable {
                             List.of(ports.namesrvAt(1)))
                     .withGroup(name(group))
                     .withTls(ENCRYPTION)
-                    .withBackup(BackupConfig.toDirectory(secretFile.resolveSibling("backup"), BACKUP_INTERVAL, BackupConfig.DEFAULT.checkpointInterval()))
+                    .withBackup(BackupConfig.toDirectory(
+                            secretFile.resolveSibling("backup"),
+                            BACKUP_INTERVAL,
+                            BackupConfig.DEFAULT.checkpointInterval()))
                     .withRaft(purpose.raft(advertised.size()))
                     .withListen(new BrokerConfig.Listen(
                             hosts.listen(addresses.client()), addresses.peer(), hosts.listen(addresses.admin()), ops));

@@ -5,6 +5,7 @@ import io.argosy.broker.ReplicaRestore;
 import io.argosy.broker.restore.PromotionRejectedException;
 import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.broker.restore.RestoringReplica;
+import io.argosy.proto.v1.PassedOnBy;
 import io.argosy.proto.v1.RestoreInfo;
 import io.argosy.proto.v1.RestoreState;
 import io.argosy.raft.storage.Disk;
@@ -89,7 +90,7 @@ final class DevRestore {
             failure = awaitReplay(replicas, progress);
             if (failure.isEmpty()) {
                 for (RestoringReplica replica : firstOfEachGroup) {
-                    var unused = replica.promote(true);
+                    var unused = replica.promote(true, PassedOnBy.getDefaultInstance());
                 }
                 replicas.forEach(replica -> replica.done().join());
             }

@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.backup;
 
-import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.archive.Archive;
 import io.argosy.archive.Checkpoint;
 import io.argosy.archive.CheckpointUpload;
@@ -15,6 +14,7 @@ import io.argosy.archive.TimelineOwner;
 import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.BackupTimeline;
+import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode.TrimmedException;

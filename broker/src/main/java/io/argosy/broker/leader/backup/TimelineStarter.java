@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.backup;
 
-import java.time.Duration;
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveException;
 import io.argosy.archive.ExpiredTimelineException;
@@ -12,6 +11,7 @@ import io.argosy.broker.state.backup.BackupState.Fork;
 import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.BeginBackupTimeline;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -74,7 +74,9 @@ final class TimelineStarter {
     /** Checks periodically for a take-over while the backup is disabled. Never writes to the store. */
     void watchForTakeOver() {
         if (slot.isReady()
-                && polledNanos.map(nanos -> context.hasPassed(nanos, DISABLED_POLL)).orElse(true)) {
+                && polledNanos
+                        .map(nanos -> context.hasPassed(nanos, DISABLED_POLL))
+                        .orElse(true)) {
             polledNanos = Optional.of(context.nanos());
             slot.run("look for a take-over", this::findsTakeOver, found -> {
                 if (found) {
@@ -96,7 +98,9 @@ final class TimelineStarter {
     }
 
     private static boolean isTakenOver(JournalHead head) {
-        return head.seal().filter(seal -> seal.reason() == Seal.Reason.TAKE_OVER).isPresent();
+        return head.seal()
+                .filter(seal -> seal.reason() == Seal.Reason.TAKE_OVER)
+                .isPresent();
     }
 
     private List<JournalHead> ownTimelines(Archive archive) throws IOException {

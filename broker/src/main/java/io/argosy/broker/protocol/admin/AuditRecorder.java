@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Records audit events in the replicated audit log, by sending them to the leader. Also writes each event to the
  * broker's log file, and serves the admin request that lists the events.
  */
-final class AuditRecorder {
+public final class AuditRecorder {
 
     /** Logs one line per audit event, for external log collectors. */
     private static final Logger log = LoggerFactory.getLogger("audit");
@@ -180,6 +180,25 @@ final class AuditRecorder {
         if (request.getAbout() != RecordAuditEvent.NEW || !recordsAllKinds()) {
             return new RecordAuditEvent(clock.millis(), request.getAbout(), content);
         }
+        return newEvent(content, clock.millis());
+    }
+
+    /**
+     * Returns the commands that record a successful change for which no leader can propose an audit event, such as the
+     * promotion that starts a restored broker group. They must be adjacent in the Raft log. Also writes the event to
+     * the broker's log file.
+     */
+    public static List<RecordAuditEvent> commandsOfCompletedChange(ChangeNote note, long nowMillis) {
+        write(0, note);
+        ChangeOutcome done =
+                ChangeOutcome.newBuilder().setCode(AdminCode.ADMIN_CODE_OK).build();
+        return List.of(
+                newEvent(note.toByteString().asReadOnlyByteBuffer(), nowMillis),
+                new RecordAuditEvent(
+                        nowMillis, RecordAuditEvent.NEWEST, done.toByteString().asReadOnlyByteBuffer()));
+    }
+
+    private static RecordAuditEvent newEvent(ByteBuffer content, long nowMillis) {
         ChangeNote note = read(content);
         String user = note.getBy().getUser();
         String room = switch (note.getKind()) {
@@ -190,7 +209,7 @@ final class AuditRecorder {
             case NOTE_KIND_CHANGE, UNRECOGNIZED -> "change:" + user;
         };
         int kept = user.isEmpty() || note.getKind() == NoteKind.NOTE_KIND_RIGHTS ? KEPT : KEPT_OF_A_USER;
-        return new RecordAuditEvent(clock.millis(), RecordAuditEvent.NEW, room, kept, content);
+        return new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW, room, kept, content);
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import com.google.protobuf.ByteString;
-import io.argosy.wire.route.GroupUuidInterceptor;
 import io.argosy.broker.leader.access.ClientAuthorizer;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.MonotonicScheduler;
@@ -33,6 +32,7 @@ import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.protocol.ClientHeaders;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import io.argosy.wire.route.DescribeClusterService;
+import io.argosy.wire.route.GroupUuidInterceptor;
 import io.argosy.wire.route.RouteEncoder;
 import io.argosy.wire.route.RouteSource;
 import io.grpc.Server;

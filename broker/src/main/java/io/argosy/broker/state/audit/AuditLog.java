@@ -115,12 +115,13 @@ public final class AuditLog implements CommandApplier {
         if (note.eventNumber() != RecordAuditEvent.NEW) {
             // Store the outcome of an action only if its audit event is still retained; the event may have been
             // evicted.
-            if (inBuckets.contains(note.eventNumber())) {
-                put(note.eventNumber(), OUTCOME_IN_BUCKET, entryTimeMillis, NO_BUCKET, note.content());
-            } else if (note.eventNumber() > lastUnbucketed - KEPT && note.eventNumber() <= lastUnbucketed) {
-                put(note.eventNumber(), OUTCOME, entryTimeMillis, NO_BUCKET, note.content());
+            long number = note.eventNumber() == RecordAuditEvent.NEWEST ? last : note.eventNumber();
+            if (inBuckets.contains(number)) {
+                put(number, OUTCOME_IN_BUCKET, entryTimeMillis, NO_BUCKET, note.content());
+            } else if (number > lastUnbucketed - KEPT && number <= lastUnbucketed) {
+                put(number, OUTCOME, entryTimeMillis, NO_BUCKET, note.content());
             }
-            return note.eventNumber();
+            return number;
         }
         last++;
         if (note.bucket().isEmpty()) {

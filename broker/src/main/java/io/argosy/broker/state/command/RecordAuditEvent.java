@@ -16,6 +16,9 @@ public record RecordAuditEvent(long timestampMillis, long eventNumber, String bu
 
     public static final long NEW = 0;
 
+    /** The event number that stands for the most recently recorded event, from feature level 15 on. */
+    public static final long NEWEST = -1;
+
     private static final byte VERSION = 1;
     private static final byte VERSION_WITH_BUCKET = 2;
 

@@ -114,7 +114,8 @@
  * NOTE_CHANGE ({@link io.argosy.broker.state.command.RecordAuditEvent}):
  *
  * <pre>
- * about                10          8  the number of the audit event that has ended; 0: a new event
+ * about                10          8  the number of the audit event that has ended; 0: a new event;
+ *                                     -1: the newest event has ended (from feature level 15 on)
  * content              18      4 + n  argosy.v1.ChangeNote for a new event, otherwise argosy.v1.ChangeOutcome
  * </pre>
  *
@@ -208,7 +209,7 @@
  * BACKUP_PROGRESS ({@link io.argosy.broker.state.command.RecordBackupProgress}), from feature level 15 on:
  *
  * <pre>
- * timeline             10         16
+ * timeline             10         16  all zeros: only takenOver applies, and only without a current timeline
  * takenOver            26          1  1 if another broker group has sealed the journal
  * progress             27     66 + n  the numbers of {@link io.argosy.broker.state.command.BackupProgress} in order
  *                                     (8 each), then the damage (2 + n)

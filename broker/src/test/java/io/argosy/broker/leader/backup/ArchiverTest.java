@@ -1,6 +1,5 @@
 package io.argosy.broker.leader.backup;
 
-import java.io.UncheckedIOException;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
@@ -21,6 +20,7 @@ import io.argosy.broker.state.command.TrimLog;
 import io.argosy.proto.v1.BackupInfo.State;
 import io.argosy.raft.LogEntry;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

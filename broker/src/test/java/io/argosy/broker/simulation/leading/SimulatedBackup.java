@@ -43,8 +43,13 @@ import java.util.function.BooleanSupplier;
 final class SimulatedBackup implements AutoCloseable {
 
     private static final Duration WINDOW = Duration.ofSeconds(20);
-    private static final BackupConfig CONFIG =
-            new BackupConfig(Optional.empty(), Optional.empty(), Duration.ofMillis(500), Duration.ofSeconds(6), 0, BackupConfig.S3.DEFAULT);
+    private static final BackupConfig CONFIG = new BackupConfig(
+            Optional.empty(),
+            Optional.empty(),
+            Duration.ofMillis(500),
+            Duration.ofSeconds(6),
+            0,
+            BackupConfig.S3.DEFAULT);
 
     /** The replicas accept a clock that is wrong by up to 5 seconds. */
     private static final long CLOCK_TOLERANCE_MILLIS = 6_000;

@@ -1,13 +1,12 @@
 package io.argosy.client.internal;
 
-import java.util.function.Consumer;
-import com.google.protobuf.ByteString;
-import io.argosy.wire.route.GroupUuidInterceptor;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
 import io.argosy.client.internal.ClientSettings.AccessKey;
 import io.argosy.wire.auth.Hmac;
 import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.route.GroupUuidInterceptor;
 import io.grpc.Metadata;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -16,6 +15,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Creates the request headers of one producer or consumer: its client ID, and a signature if it has an access key.

@@ -103,22 +103,20 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
             List<Replica> ready = groups.stream()
                     .map(group -> awaitReplay(admin, probe, group))
                     .toList();
-            List<Promoted> promoted = new ArrayList<>();
-            for (RestoringGroup group : groups) {
-                promoted.add(new Promoted(
-                        group.name(), promote(admin, ready.get(promoted.size()).address())));
-            }
-            for (int i = 0; i < groups.size(); i++) {
-                awaitLeader(probe, groups.get(i), promoted.get(i).promotion);
-            }
+            ready.forEach(replica -> promote(admin, replica.address()));
+            List<Promoted> promoted = groups.stream()
+                    .map(group -> new Promoted(group.name(), awaitLeader(probe, group)))
+                    .toList();
+            promoted.forEach(this::requireRequestedMode);
             common.output().list("Promotion", promoted, FIELDS);
             promoted.stream()
                     .filter(each -> !each.promotion.getWarning().isEmpty())
                     .forEach(each -> common.note("warning: broker group " + each.group + " may lack newer entries and"
                             + " changes of users: " + ControlCharEscaper.shown(each.promotion.getWarning())));
             if (takeOver) {
-                common.note("stop the original brokers if they still run: they keep serving clients if they cannot"
-                        + " reach the store, or if their backup is off or diverged");
+                common.note(
+                        "stop the original brokers if they still run: they serve clients until they have read"
+                                + " the take-over from the store, and indefinitely if they cannot reach the store or their backup is diverged");
             }
         }
     }
@@ -188,7 +186,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
      * Asks one replica to stop replaying the backup and start serving clients (promotion). A promoted replica no longer
      * handles this request, so each attempt first checks whether the replica is already promoted.
      */
-    private Promotion promote(AdminClient admin, String address) {
+    private void promote(AdminClient admin, String address) {
         var request = PromoteStandbyRequest.newBuilder().setTakeOver(takeOver).build();
         Promotion promotion = admin.withRetries(
                 () -> {
@@ -207,16 +205,38 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         CommandFailure.rejectIf(
                 promotion.getTakeOver() != takeOver,
                 "the broker group at " + address + " was already promoted with --" + mode(promotion.getTakeOver()));
-        return promotion;
     }
 
-    /** Waits until the promoted broker group has a leader and has committed its first entry after the restored log. */
-    private void awaitLeader(AdminClient probe, RestoringGroup group, Promotion promotion) {
+    private void requireRequestedMode(Promoted each) {
+        CommandFailure.rejectIf(
+                each.promotion.getTakeOver() != takeOver,
+                "a simultaneous command took effect instead: broker group " + each.group + " was promoted with --"
+                        + mode(each.promotion.getTakeOver())
+                        + (takeOver
+                                ? ". This command has fenced the original group, so run 'argosy backup enable' on the copy"
+                                : ", which has fenced the original group"));
+    }
+
+    /**
+     * Waits until the promoted broker group has a leader and has committed its first entry after the restored log.
+     *
+     * @return the promotion that took effect, which after simultaneous commands may not be the one that this command
+     *     has proposed
+     */
+    private Promotion awaitLeader(AdminClient probe, RestoringGroup group) {
         long endNanos = System.nanoTime() + common.timeout().toNanos();
-        while (group.refreshed(probe).replicas().stream()
-                .flatMap(replica -> replica.response().stream())
-                .noneMatch(
-                        replica -> replica.getLeaderId() != 0 && replica.getAppliedIndex() > promotion.getEndIndex())) {
+        while (true) {
+            Optional<Promotion> decided = group.refreshed(probe).replicas().stream()
+                    .filter(replica -> replica.is(RESTORE_STATE_PROMOTED))
+                    .flatMap(replica -> replica.response().stream())
+                    .filter(replica -> replica.getLeaderId() != 0
+                            && replica.getAppliedIndex()
+                                    > replica.getRestore().getPromotion().getEndIndex())
+                    .map(replica -> replica.getRestore().getPromotion())
+                    .findFirst();
+            if (decided.isPresent()) {
+                return decided.get();
+            }
             if (System.nanoTime() - endNanos > 0) {
                 throw CommandFailure.unreachable("broker group " + group.name()
                         + " is promoted, but has no leader yet: 'argosy backup status --admin "

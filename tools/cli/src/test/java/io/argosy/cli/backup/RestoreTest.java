@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.Broker;
 import io.argosy.cli.Run;
@@ -86,11 +87,18 @@ class RestoreTest {
 
             assertThat(read(client, "orders")).isEqualTo(orders);
             assertThat(site.succeed("user", "list").out()).doesNotContain("revoked");
+            JsonNode event = site.succeed("audit", "list", "-o", "json").json().at("/items/0");
+            assertThat(event.get("action").asText()).isEqualTo("promote broker group");
+            assertThat(event.get("details").asText()).startsWith("take-over, restored to ");
+            assertThat(event.get("address").asText()).startsWith("127.0.0.1:");
+            assertThat(event.get("clusterSecret").asBoolean()).isTrue();
+            assertThat(event.get("outcome").asText()).isEqualTo("done");
             assertThat(site.succeed("timer", "list", "-o", "json").json().get("items"))
                     .extracting(timer -> timer.get("recallHandle").asText())
                     .containsExactly(keptDelay);
             assertThat(site.succeed("txn", "list", "-o", "json").json().get("items"))
                     .hasSize(1);
+            assertThatThrownBy(() -> audit.commit(queue, 10)).hasMessageContaining("was restored from a backup");
             assertThat(audit.committed(queue)).hasValue(6);
 
             assertThat(send(producer, "orders", "new-", 5)).containsEntry(new Place(queue, 9), "new-3");

@@ -78,8 +78,7 @@ final class Site implements AutoCloseable {
         return BrokerConfig.local(
                         id.replica, own.addresses(), ops, directory, secret, List.of(namesrv.registrationAddress()))
                 .withGroup(id.group)
-                .withBackup(
-                        BackupConfig.toDirectory(backup, Duration.ofMillis(100), Duration.ofSeconds(2)))
+                .withBackup(BackupConfig.toDirectory(backup, Duration.ofMillis(100), Duration.ofSeconds(2)))
                 .withRaft(new BrokerConfig.Raft(
                         RaftConfig.ElectionTiming.relaxed(own.addresses().size()),
                         RaftConfig.ReplicationLimits.DEFAULT,

@@ -49,7 +49,8 @@ public final class OffsetClient {
      *
      * @param groupUuid the UUID that the broker group had then; empty to commit in any case
      */
-    public CompletableFuture<UpdateOffsetResponse> commit(QueueRef queue, long offset, ByteString groupUuid, Duration timeout) {
+    public CompletableFuture<UpdateOffsetResponse> commit(
+            QueueRef queue, long offset, ByteString groupUuid, Duration timeout) {
         return link.request(
                 new RequestTarget.Group(queue.group()),
                 MessagingServiceGrpc.getUpdateOffsetMethod(),

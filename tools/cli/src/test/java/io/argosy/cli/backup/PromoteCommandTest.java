@@ -1,0 +1,106 @@
+package io.argosy.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.LoneNamesrv;
+import io.argosy.cli.Run;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AdminStatus;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.PromoteStandbyRequest;
+import io.argosy.proto.v1.PromoteStandbyResponse;
+import io.argosy.proto.v1.Promotion;
+import io.argosy.proto.v1.RestoreInfo;
+import io.argosy.proto.v1.RestoreState;
+import io.argosy.proto.v1.StandbyGrpc;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code backup promote} against a replica whose proposal loses against a simultaneous promotion. */
+final class PromoteCommandTest {
+
+    private static final AdminStatus OK =
+            AdminStatus.newBuilder().setCode(AdminCode.ADMIN_CODE_OK).build();
+    private static final Promotion PROPOSED =
+            Promotion.newBuilder().setId(1).setTakeOver(true).setEndIndex(10).build();
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void printsThePromotionThatTookEffect() throws IOException {
+        Run run = takeOver(PROPOSED.toBuilder().setId(2).setEndIndex(12).build());
+
+        assertThat(run.code()).as(run.err()).isZero();
+        assertThat(run.json().at("/items/0/lastIndex").asLong()).isEqualTo(12);
+    }
+
+    @Test
+    void failsIfTheOtherCommandPromotedACopy() throws IOException {
+        Run run = takeOver(PROPOSED.toBuilder().setId(2).setTakeOver(false).build());
+
+        assertThat(run.err()).contains("promoted with --copy", "argosy backup enable");
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+    }
+
+    private Run takeOver(Promotion decided) throws IOException {
+        Path secret = LoneNamesrv.secret(directory);
+        AtomicBoolean promoted = new AtomicBoolean();
+        NettyServerBuilder builder =
+                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
+        new PeerAuthenticator(ClusterSecret.load(secret), new SecureRandom(), System::nanoTime).guard(builder);
+        builder.addService(new AdminGrpc.AdminImplBase() {
+            @Override
+            public void describeReplica(
+                    DescribeReplicaRequest request, StreamObserver<DescribeReplicaResponse> caller) {
+                var replica = DescribeReplicaResponse.newBuilder()
+                        .setStatus(OK)
+                        .setGroupName("g1")
+                        .setReplicaId(1);
+                var restore = RestoreInfo.newBuilder()
+                        .setState(RestoreState.RESTORE_STATE_FOLLOWING)
+                        .putAdminAddresses(1, "replaced by the address in --admin");
+                if (promoted.get()) {
+                    replica.setLeaderId(1).setAppliedIndex(20);
+                    restore.setState(RestoreState.RESTORE_STATE_PROMOTED).setPromotion(decided);
+                }
+                caller.onNext(replica.setRestore(restore).build());
+                caller.onCompleted();
+            }
+        });
+        builder.addService(new StandbyGrpc.StandbyImplBase() {
+            @Override
+            public void promote(PromoteStandbyRequest request, StreamObserver<PromoteStandbyResponse> caller) {
+                promoted.set(true);
+                caller.onNext(PromoteStandbyResponse.newBuilder()
+                        .setStatus(OK)
+                        .setPromotion(PROPOSED)
+                        .build());
+                caller.onCompleted();
+            }
+        });
+        Server server = builder.build().start();
+        try {
+            String admin = "--admin=127.0.0.1:" + server.getPort();
+            return Run.of(
+                    "backup", "promote", admin, "--secret-file=" + secret, "--take-over", "--yes", "--output=json");
+        } finally {
+            server.shutdownNow();
+        }
+    }
+}
