@@ -52,7 +52,7 @@ class BenchmarkPlannerTest {
     }
 
     @Test
-    void whatWasMeasuredIsNotMeasuredAgain() {
+    void completedMeasurementsAreNotRepeated() {
         List<BenchmarkPlanner.Step> steps = BenchmarkPlanner.steps(
                 wish(1, 0, "produce-1k-4", "sync-1k"),
                 Set.of(
@@ -64,7 +64,7 @@ class BenchmarkPlannerTest {
     }
 
     @Test
-    void whatChangesAClusterForGoodGetsOneOfItsOwn() {
+    void benchmarkThatChangesAClusterPermanentlyGetsItsOwnCluster() {
         List<BenchmarkPlanner.Step> steps =
                 BenchmarkPlanner.steps(wish(1, 0, "failover", "mixed", "sync-1k"), Set.of());
 

@@ -54,7 +54,7 @@ class MeasurementSeriesTest {
     }
 
     @Test
-    void whoAppearsInOneSliceOnlyIsStillCharged() {
+    void processThatAppearsInOnlyOneSliceIsStillCounted() {
         IntervalMeasurements sum = new IntervalMeasurements(1, 1, 0, 0, Map.of("a", 1.0), 0, 0, 2)
                 .plus(new IntervalMeasurements(1, 1, 0, 0, Map.of("b", 2.0), 0, 0, 2));
 

@@ -276,7 +276,7 @@ final class BrokerClusterTest {
     }
 
     @Test
-    void secondStartOnOneDataFolderSaysSo() {
+    void secondStartOnTheSameDataDirectoryReportsTheConflict() {
         BrokerConfig config = cluster.config(1);
 
         assertThatThrownBy(() -> Broker.start(config, (exitCode, cause) -> {}))

@@ -84,7 +84,7 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void anOldConfigurationIsOpenToEverybodyAndHearsOfItIfItListensToTheNetwork() {
+    void oldConfigurationAllowsAllClientsAndWarnsIfItListensOnTheNetwork() {
         assertThat(config(MINIMAL).openToEverybody()).isTrue();
         assertThat(openByDefault()).isEmpty();
         assertThat(openByDefault("client.host=0.0.0.0")).get().asString().contains("client.openTo: this-machine");

@@ -335,7 +335,7 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void whatIsWrongIsNamedByItsCode() throws Exception {
+    void invalidRequestsGetTheirErrorCodes() throws Exception {
         try (Stream stream = new Stream(cluster.awaitLeader())) {
             assertThat(stream.ask(request("no such topic", 0, 0, 0, 1)).getCode())
                     .isEqualTo(Code.ILLEGAL_TOPIC_VALUE);

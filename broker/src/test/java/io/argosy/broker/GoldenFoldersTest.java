@@ -106,7 +106,7 @@ final class GoldenFoldersTest {
     @EnumSource(
             value = Written.class,
             names = {"LEVEL_5", "LEVEL_7"})
-    void whatWaitsInAnEarlierReleaseComesWholeAndOnceAtTheNewestLevel(Written written) throws Exception {
+    void pendingMessagesOfAnEarlierReleaseAreDeliveredIntactAndOnceAtTheNewestLevel(Written written) throws Exception {
         unpack(written);
         try (StoppedReplica replica = open(2, written.flush)) {
             replica.view();

@@ -193,7 +193,7 @@ final class OpenToTest {
     }
 
     @Test
-    void theAddressOfTheConnectionCountsForOfficialAndClassicClients() throws Exception {
+    void connectionAddressAppliesToGrpcAndRemotingClients() throws Exception {
         Optional<InetAddress> other = NetworkInterface.networkInterfaces()
                 .flatMap(NetworkInterface::inetAddresses)
                 .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())

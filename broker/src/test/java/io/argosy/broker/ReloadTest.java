@@ -28,7 +28,7 @@ final class ReloadTest {
     private int sent;
 
     @Test
-    void aFullLogTakesMessagesOnceItsFileGivesItMoreRoom(@TempDir Path folder) throws Exception {
+    void fullLogAcceptsMessagesAfterItsConfiguredLimitIsRaised(@TempDir Path folder) throws Exception {
         try (BrokerOfFile one = new BrokerOfFile(folder, "raft.maxBytes: 1MiB")) {
             ManagedChannel port = one.channel(one.broker.clientAddress());
             await().atMost(BrokerOfFile.PATIENCE).ignoreExceptions().until(() -> send(port) == Code.OK);

@@ -232,7 +232,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void aMessageThatWasNotRetriedIsRedrivenToItsTopicWhateverItsProducerWrote() throws Exception {
+    void messageThatWasNotRetriedIsRedrivenToItsTopicRegardlessOfProducerProperties() throws Exception {
         send("direct", "bad", Map.of("RETRY_TOPIC", "elsewhere", "DLQ_RETRY_TOPIC", "%RETRY%readers"));
         ok(sendBack("readers", pull("direct", 0), Map.of("delayLevel", "-1")));
 

@@ -51,7 +51,7 @@ final class StartupCatchUpTrackerTest {
     }
 
     @Test
-    void whoTakesLongAsksAgain() {
+    void slowReplicaQueriesTheLeaderAgain() {
         answer.complete(50_000L);
         has(10, 10);
         assertThat(catchingUp.isFarBehind()).isTrue();
@@ -69,7 +69,7 @@ final class StartupCatchUpTrackerTest {
     }
 
     @Test
-    void whoCannotAskTheLeaderAgainGoesByWhatItHas() {
+    void replicaThatCannotQueryTheLeaderAgainUsesTheLastResponse() {
         answer.complete(50_000L);
         has(10, 10);
         assertThat(catchingUp.isOver()).isFalse();

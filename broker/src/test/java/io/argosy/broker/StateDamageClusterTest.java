@@ -58,7 +58,7 @@ final class StateDamageClusterTest {
 
     @Test
     @Tag("R56")
-    void replicasWhoseStateRotsMakeItAnewAndNothingIsLost() throws Exception {
+    void replicasRebuildCorruptStateWithoutDataLoss() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
             OfficialOrders orders = new OfficialOrders(cluster.endpoints());
             try (Producer producer = orders.producer()) {

@@ -128,7 +128,7 @@ final class TopicInTwoGroupsTest {
 
     /** It asks one broker group after the other: else what comes to the second one meanwhile would be passed over. */
     @Test
-    void aSimpleConsumerThatBeginsAtTheEndBeginsInAllGroupsBeforeItAsks() throws Exception {
+    void simpleConsumerThatStartsAtTheEndStartsInAllBrokerGroupsBeforeItReceives() throws Exception {
         ConfigureGroupRequest latest = ConfigureGroupRequest.newBuilder()
                 .setName("latest")
                 .setCreate(true)

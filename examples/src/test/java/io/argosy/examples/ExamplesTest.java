@@ -106,7 +106,7 @@ final class ExamplesTest {
     }
 
     @Test
-    void oneReminderComesInTimeAndTheOtherIsRecalled() throws Exception {
+    void firstReminderIsDeliveredOnTimeAndTheSecondIsRecalled() throws Exception {
         List<String> lines = linesOf(Delay::run);
 
         assertThat(lines)

@@ -193,7 +193,7 @@ class MajorityWallClockTest {
     }
 
     @Test
-    void whatTookLongSaysNothing() {
+    void slowClockSampleIsIgnored() {
         clock.recordSample(new ReplicaId(2), now + DAY, nanos, nanos + TimeUnit.SECONDS.toNanos(2));
         assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(0, 1));
     }

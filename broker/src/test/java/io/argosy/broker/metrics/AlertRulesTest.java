@@ -25,7 +25,7 @@ final class AlertRulesTest {
     }
 
     @Test
-    void eachAlertHasACaseInWhichItComesAndOneInWhichItDoesNot() throws IOException {
+    void eachAlertHasAFiringAndANonFiringTestCase() throws IOException {
         Set<String> come = new TreeSet<>();
         Set<String> stayAway = new TreeSet<>();
         for (Map<?, ?> test : AlertRules.maps(AlertRules.load("alerts.test.yaml"), "tests")) {

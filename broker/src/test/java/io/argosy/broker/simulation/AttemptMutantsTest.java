@@ -70,7 +70,7 @@ class AttemptMutantsTest {
                         "leader/deadletter/DeadLetterMover.java",
                         "if (outcome == ConditionalEnqueueApplier.Outcome.DONE) {",
                         "if (outcome == null) {",
-                        "leader.consume.DeadLettersTest.aLetterIsInNobodysHandsThoughItsTimeWasExtendedOnItsWay"),
+                        "leader.consume.DeadLettersTest.deadLetterIsNotLeasedEvenIfItsLeaseWasExtendedDuringTheMove"),
                 new Mutant(
                         "letters that are about to be deleted become letters",
                         "leader/deadletter/RetentionDeadLetterJob.java",
@@ -88,13 +88,13 @@ class AttemptMutantsTest {
                         "leader/leases/LeaseTable.java",
                         "rejected ? \"\" : clientId",
                         "clientId",
-                        "leader.consume.LostResponsesTest.whatAConsumerHasRefusedIsNotToBlameForItsEnd"),
+                        "leader.consume.LostResponsesTest.nackedMessageIsNotBlamedForItsConsumersCrash"),
                 new Mutant(
                         "a group passes over what a consumer works on",
                         "leader/leases/SubscriptionDispatcher.java",
                         "if (queue.due.containsKey(offset)) {",
                         "if (queue.deliveries.containsKey(offset)) {",
-                        "leader.leases.LongBacklogsTest.whatAConsumerWorksOnIsNotPassedOverThoughNobodyWantsItAnyMore"),
+                        "leader.leases.LongBacklogsTest.inFlightMessageIsNotSkippedEvenIfNoFilterMatchesItAnyMore"),
                 new Mutant(
                         "messages that came while a group was opened wait for the next one",
                         "leader/leases/LeaderSubscriptions.java",
@@ -106,19 +106,19 @@ class AttemptMutantsTest {
                         "leader/leases/LeaderSubscriptions.java",
                         "return !ofLetters && policies",
                         "return policies",
-                        "leader.consume.DeadLettersTest.aLetterThatFailsStaysALetter"),
+                        "leader.consume.DeadLettersTest.deadLetterThatFailsStaysInTheDeadLetterQueue"),
                 new Mutant(
                         "an old handle acknowledges what comes again",
                         "state/group/QueueProgress.java",
                         "handlesFrom = Math.max(handlesFrom, newHandlesFrom);",
                         "",
-                        "leader.consume.SeekTest.whatIsToComeAgainIsAcknowledgedByNoOldHandle"),
+                        "leader.consume.SeekTest.oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered"),
                 new Mutant(
                         "a group that goes back does not get what it had acknowledged",
                         "state/group/QueueProgress.java",
                         "acked = new AckedOffsets(base);\n        leases.clear();",
                         "leases.clear();",
-                        "leader.consume.SeekTest.whatIsToComeAgainIsAcknowledgedByNoOldHandle"),
+                        "leader.consume.SeekTest.oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered"),
                 new Mutant(
                         "a message is given out while somebody has one before it",
                         "leader/leases/FifoDeliveryScheduler.java",
@@ -130,7 +130,7 @@ class AttemptMutantsTest {
                         "leader/consume/ReceiveOperation.java",
                         "if (active.orElseThrow().subscription.isInOrder())",
                         "if (active.isEmpty())",
-                        "leader.consume.MessageOrderTest.aNewLeaderGivesNobodyWhatFollowsAMessageThatSomebodyHas"),
+                        "leader.consume.MessageOrderTest.newLeaderDoesNotDeliverTheSuccessorOfAnInFlightMessage"),
                 new Mutant(
                         "message groups move to queues that are added",
                         "state/topic/TopicTable.java",
@@ -160,13 +160,13 @@ class AttemptMutantsTest {
                         "leader/timer/TransactionResolver.java",
                         "|| find(decision).isPresent();",
                         ";",
-                        "leader.timer.DelayedMessagesTest.aNewLeaderLooksAgainBeforeItSaysThatThereIsNoSuchTransaction"),
+                        "leader.timer.DelayedMessagesTest.newLeaderChecksAgainBeforeItReportsAnUnknownTransaction"),
                 new Mutant(
                         "a replica that leads again does not look for what a snapshot brought",
                         "leader/timer/DelayedMessageScheduler.java",
                         "scanStart = BEGINNING;\n            comparisonsLeft",
                         "comparisonsLeft",
-                        "leader.timer.DelayedMessagesTest.whatASnapshotBroughtIsDeliveredWhenTheReplicaLeadsAgain"));
+                        "leader.timer.DelayedMessagesTest.messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain"));
     }
 
     @ParameterizedTest

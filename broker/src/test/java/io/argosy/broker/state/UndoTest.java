@@ -157,7 +157,7 @@ final class UndoTest {
     }
 
     @Test
-    void aTopicComesBackWithItsMessagesItsReadersAndWhatWaited() {
+    void topicIsRestoredWithItsMessagesReadersAndPendingMessages() {
         for (int i = 0; i < 100; i++) {
             leader.commit(batch(ORDERS, 1000));
         }
@@ -192,7 +192,7 @@ final class UndoTest {
     }
 
     @Test
-    void aBatchThatIsCommittedWhileItsTopicIsDeletedComesBackWithIt() {
+    void batchCommittedWhileItsTopicIsDeletedIsRestoredWithTheTopic() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         CompactBatch batch =
                 CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, 0, 0, 0), NOW, ORDERS));
@@ -229,7 +229,7 @@ final class UndoTest {
     }
 
     @Test
-    void whatPushConsumersHeldComesAgainSoonAndIsNoAttempt() {
+    void messagesHeldByPushConsumersAreRedeliveredSoonWithoutUsingAnAttempt() {
         leader.commit(batch(ORDERS, 2));
         Lease pushed = new Lease(1, NOW + 180 * MINUTE, 5, "c", 0, true);
         Lease asked = new Lease(1, NOW + 60 * MINUTE, 6, "d", 0, false);
@@ -403,7 +403,7 @@ final class UndoTest {
     }
 
     @Test
-    void theEndOfADayThatComesLateEndsNeitherWhatIsBackNorALaterDeletion() {
+    void latePurgeAffectsNeitherARestoreNorALaterDeletion() {
         read("billing", 1);
         assertThat(topic(ORDERS, Action.GONE, "")).isEqualTo(Result.MISSING);
         assertThat(group(1, Action.GONE, "")).isEqualTo(Result.MISSING);
@@ -601,7 +601,7 @@ final class UndoTest {
     }
 
     @Test
-    void commandsComeBackFromTheirBytesAndThoseForGoodAreOfTheFirstLayout() {
+    void commandsRoundTripAndPermanentDeletionsUseTheOriginalLayout() {
         DeleteTopic topic = new DeleteTopic(3, "Grüße", UNTIL);
         DeleteConsumerGroup group = new DeleteConsumerGroup(3, "Grüße", 7, UNTIL);
         RestoreOrPurgeDeleted topicBack = RestoreOrPurgeDeleted.ofTopic(3, 4, Action.REPLACE, UNTIL, 7, "Grüße");

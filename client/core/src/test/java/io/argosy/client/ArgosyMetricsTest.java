@@ -82,7 +82,7 @@ final class ArgosyMetricsTest {
     }
 
     @Test
-    void whatProducersHoldIsBufferedUntilItIsStored() {
+    void producerMessagesCountAsBufferedUntilTheyAreStored() {
         new ArgosyMetrics(client).bindTo(registry);
         Producer producer = client.producer().build();
         producer.send(text("t", "first"));

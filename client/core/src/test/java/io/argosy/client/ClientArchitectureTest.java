@@ -54,7 +54,7 @@ final class ClientArchitectureTest {
     }
 
     @Test
-    void whatReachesTheClusterKnowsNothingOfWhatIsSentAndRead() {
+    void connectionLayerDoesNotDependOnProducersOrConsumers() {
         noClasses()
                 .that()
                 .resideInAPackage("io.argosy.client.internal")

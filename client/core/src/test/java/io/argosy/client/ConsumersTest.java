@@ -241,7 +241,7 @@ final class ConsumersTest {
     /** Else the server keeps the message with it for hours, and its message group waits. */
     @ParameterizedTest
     @EnumSource(ConsumeResult.class)
-    void aPushConsumerRepeatsItsResultUntilTheServerHasJudgedIt(ConsumeResult result) {
+    void pushConsumerRetriesItsResultUntilTheServerAcceptsOrRejectsIt(ConsumeResult result) {
         cluster.handleFailures.addAll(List.of(Code.INTERNAL_ERROR, Code.FORBIDDEN, Code.INVALID_RECEIPT_HANDLE));
         cluster.publish("t", "a");
         PushConsumer consumer = client.pushConsumer("g")

@@ -98,7 +98,7 @@ final class DeadGroupTest {
     }
 
     @Test
-    void whatIsUnderWayToAGroupThatDiesGoesToTheOtherAfterTwoSecondsWithItsIds() {
+    void inFlightMessagesFailOverToAnotherBrokerGroupAfterTwoSecondsWithTheSameIds() {
         send();
         List<String> seenByFirst = new ArrayList<>();
         dying().serve(

@@ -30,7 +30,7 @@ final class DeliveryTimeoutTest {
     /** One that left at the last moment would reach the cluster and fail nevertheless. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void oneUnderWayHasAnUnknownOutcomeAndOneThatWaitedIsNotSentAnyMore(boolean ordered) {
+    void inFlightMessageHasAnUnknownOutcomeAndAQueuedMessageIsNotSent(boolean ordered) {
         SimulatedHost replica = cluster.group("g1", 1).hosts().get(0);
         Producer producer = connect()
                 .producer()

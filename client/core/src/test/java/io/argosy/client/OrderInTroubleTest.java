@@ -35,7 +35,7 @@ final class OrderInTroubleTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 
     @Test
-    void groupsStayInOrderAndGoOnOnceTroubleIsOver() {
+    void messageGroupsStayInOrderAndContinueAfterFaultsEnd() {
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             try {
                 new World(seed).run();

@@ -135,7 +135,7 @@ final class OrderedSenderTest {
     }
 
     @Test
-    void whatIsRefusedForGoodFailsAlone() {
+    void onlyThePermanentlyRejectedMessageFails() {
         cluster.onSend((replica, request) -> {
             SendMessageResponse.Builder answer =
                     SendMessageResponse.newBuilder().setStatus(FakeCluster.status(Code.MULTIPLE_RESULTS));

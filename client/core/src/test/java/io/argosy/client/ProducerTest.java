@@ -114,7 +114,7 @@ final class ProducerTest {
     }
 
     @Test
-    void whatArrivesWhileARequestIsUnderWayLeavesTogether() throws Exception {
+    void messagesThatArriveDuringAnInFlightRequestAreSentTogether() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
         cluster.onSend((replica, request) -> {
             if (request.getMessagesCount() == 1) {
@@ -328,7 +328,7 @@ final class ProducerTest {
     }
 
     @Test
-    void whoeverLeavesTakesThoseAlongThatWait() throws Exception {
+    void requestThatIsSentIncludesTheWaitingMessages() throws Exception {
         cluster.topic("wide", 3);
         CountDownLatch first = new CountDownLatch(1);
         cluster.onSend((replica, request) -> {
@@ -356,7 +356,7 @@ final class ProducerTest {
     }
 
     @Test
-    void oneBadMessageDoesNotFailItsNeighbours() {
+    void invalidMessageDoesNotFailTheRestOfItsBatch() {
         try (Producer producer =
                 client.producer().linger(Duration.ofMillis(200)).build()) {
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
@@ -592,7 +592,7 @@ final class ProducerTest {
     }
 
     @Test
-    void whoDoesNotWaitForRoomIsToldAtOnceThatThereIsNone() {
+    void nonBlockingSendFailsImmediatelyIfTheBufferIsFull() {
         try (Producer producer =
                 client.producer().buffer(1_000, Duration.ofSeconds(30)).build()) {
             producer.send(text("one", "known"));
@@ -612,7 +612,7 @@ final class ProducerTest {
     }
 
     @Test
-    void nobodyListeningIsSaidInWords() throws Exception {
+    void refusedConnectionIsExplained() throws Exception {
         try (Socket deaf = new Socket()) {
             deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             String address = "127.0.0.1:" + deaf.getLocalPort();
@@ -622,12 +622,12 @@ final class ProducerTest {
     }
 
     @Test
-    void aWrongHostNameIsSaidInWords() {
+    void unknownHostNameIsExplained() {
         assertNotReachable(ArgosyClient.builder().endpoints("no-such-host.invalid:8081"), "cannot be resolved");
     }
 
     @Test
-    void tlsToAPlainPortIsSaidInWords() {
+    void tlsToAPlaintextPortIsExplained() {
         assertNotReachable(ArgosyClient.builder().endpoints(cluster.endpoints()).tls(true), "TLS");
     }
 

@@ -22,7 +22,7 @@ final class PublicApiTest {
     }
 
     @Test
-    void whatProgramsImplementAsksForNoNewMethod() throws IOException {
+    void interfacesThatApplicationsImplementRequireNoNewMethod() throws IOException {
         Set<String> promised = promised();
         Set<String> added = PublicApi.lines();
         added.removeAll(promised);

@@ -32,7 +32,7 @@ final class SendBufferLimiterTest {
     }
 
     @Test
-    void whoFindsNoRoomInTimeIsRefusedAndHoldsNothing() {
+    void senderThatTimesOutIsRejectedAndReservesNothing() {
         buffer.acquire(90, Duration.ZERO);
 
         assertThatThrownBy(() -> buffer.acquire(11, Duration.ofMillis(1)))
@@ -42,7 +42,7 @@ final class SendBufferLimiterTest {
     }
 
     @Test
-    void whatIsLargerThanTheBufferWaitsUntilItIsEmpty() {
+    void messageLargerThanTheBufferWaitsUntilTheBufferIsEmpty() {
         buffer.acquire(1, Duration.ZERO);
         CompletableFuture<Void> large = CompletableFuture.runAsync(() -> buffer.acquire(500, LONG), threads);
         buffer.release(1);
@@ -52,7 +52,7 @@ final class SendBufferLimiterTest {
     }
 
     @Test
-    void everybodyWhoWaitsGetsRoomInTheEndAndTheBoundHolds() {
+    void everyWaitingSenderEventuallyGetsSpaceAndTheLimitHolds() {
         AtomicLong held = new AtomicLong();
         List<CompletableFuture<Void>> senders = new ArrayList<>();
         for (int i = 0; i < 8; i++) {

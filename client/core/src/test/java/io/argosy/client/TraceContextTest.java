@@ -31,7 +31,7 @@ class TraceContextTest {
     }
 
     @Test
-    void whatIsDoneWithAMessageBelongsToTheTraceInWhichItWasSent() throws Exception {
+    void messageProcessingBelongsToTheTraceOfTheSend() throws Exception {
         Message sent = inSpan(Message.builder("orders", new byte[] {1})
                 .property("region", "eu")
                 .build());
@@ -62,7 +62,7 @@ class TraceContextTest {
     }
 
     @Test
-    void whatTheProgramSaysOfItsTraceStays() {
+    void traceContextSetByTheApplicationIsKept() {
         Message own = Message.builder("orders", new byte[] {1})
                 .property("traceparent", "00-1-2-00")
                 .build();

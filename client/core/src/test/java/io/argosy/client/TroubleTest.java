@@ -27,7 +27,7 @@ final class TroubleTest {
     private static final int FIRST_SEED = Integer.getInteger("argosy.firstSeed", 1);
 
     @Test
-    void everythingGoesOnOnceTroubleIsOver() {
+    void clientsRecoverAfterFaultsEnd() {
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             try {
                 run(seed);

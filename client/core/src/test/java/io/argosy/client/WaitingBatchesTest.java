@@ -156,7 +156,7 @@ final class WaitingBatchesTest {
     }
 
     @Test
-    void whatWouldSpoilABatchOrBeAloneInItGoesSingly() {
+    void messageThatWouldInvalidateABatchOrBeItsOnlyMessageIsSentIndividually() {
         raiseLevel();
 
         List<CompletableFuture<?>> sends = List.of(
@@ -195,7 +195,7 @@ final class WaitingBatchesTest {
     }
 
     @Test
-    void anEndThatCannotBeDecidedNowIsAskedForAgainAlone() {
+    void undecidedTransactionEndIsRetriedIndividually() {
         raiseLevel();
         CompletableFuture<?> underWay =
                 producer.sendInTransactionAsync(message("first").build());

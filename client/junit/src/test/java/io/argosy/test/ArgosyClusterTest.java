@@ -88,7 +88,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void whatAListenerFailedOnComesAgainAfterTheDelayOfItsGroup(ArgosyClient client) {
+    void failedMessageIsRedeliveredAfterTheRetryDelayOfItsGroup(ArgosyClient client) {
         client.admin().createGroup("retrying", new GroupOptions().delays(TEN_MINUTES));
         producer.send(message("retried", "one"));
         List<Instant> attempts = new CopyOnWriteArrayList<>();

@@ -150,7 +150,7 @@ final class StarterIT {
     }
 
     @Test
-    void whatFailsBecomesADeadLetterWithWhatTheMethodThrew(ArgosyClient client) {
+    void failedMessageIsDeadLetteredWithTheListenersException(ArgosyClient client) {
         ArgosyAdmin admin = client.admin();
         GroupOptions once = new GroupOptions().attempts(1).delays(Duration.ofMillis(1));
         if (!admin.createGroup("shipping", once)) {

@@ -30,7 +30,7 @@ final class DevClusterCreationTest {
     }
 
     @Test
-    void whatKeepsTheGroupFromBeingCreatedIsSaidWithoutNamesOfClasses() {
+    void bootstrapFailureIsReportedWithoutClassNames() {
         assertThatThrownBy(() -> EmbeddedGroupBootstrap.create(() -> LATE, Duration.ZERO))
                 .isInstanceOf(ServerStartException.class)
                 .hasMessage("the broker group could not be created: replica 2 at 127.0.0.1:10922 did not answer");

@@ -26,7 +26,7 @@ final class BrokerGroupNameOwnersTest {
     private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.of(nowNanos));
 
     @Test
-    void afterAStartTheGroupThatHadTheNameGetsItAlthoughTheStrangerAsksFirst() {
+    void afterARestartThePreviousOwnerGetsItsNameEvenIfAnotherGroupRegistersFirst() {
         RegistrationSession stranger = table.open();
         RegistrationSession owner = table.open();
 

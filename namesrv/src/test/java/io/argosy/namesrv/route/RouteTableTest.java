@@ -76,7 +76,7 @@ final class RouteTableTest {
     }
 
     @Test
-    void aGroupThatIsGoneIsForgottenAtOnceWhateverItsOtherReplicasSayAndItsNameIsFree() {
+    void removedGroupIsForgottenImmediatelyDespiteItsOtherReplicasAndItsNameIsFree() {
         RegistrationSession leader = table.open();
         RegistrationSession lagging = table.open();
         leader.full(state(1, leads(7, 1), 3, "orders"), nowNanos);
@@ -328,7 +328,7 @@ final class RouteTableTest {
     }
 
     @Test
-    void whatAReplicaSaysOfItsOwnAddressCountsMore() {
+    void addressThatAReplicaReportsForItselfTakesPrecedence() {
         ReplicaAddress moved = address(2).toBuilder().setClientPort(4711).build();
         table.open().full(state(1, leads(7, 1), 1), nowNanos);
         table.open()

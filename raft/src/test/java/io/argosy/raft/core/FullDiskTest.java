@@ -26,7 +26,7 @@ class FullDiskTest {
     }
 
     @Test
-    void leaderHandsOverIfItStaysFull() {
+    void leaderTransfersLeadershipIfItsDiskStaysFull() {
         CoreUnderTest one = CoreUnderTest.establishedLeader();
 
         one.core.diskFull(true);
@@ -74,7 +74,7 @@ class FullDiskTest {
     }
 
     @Test
-    void leaderStaysIfItHasRoomAgain() {
+    void leaderStaysIfItsDiskHasFreeSpaceAgain() {
         CoreUnderTest one = CoreUnderTest.establishedLeader();
 
         one.core.diskFull(true);

@@ -234,7 +234,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void oneReplicaAloneGoesOnWithoutItsTornTail() {
+        void singleReplicaContinuesWithoutItsTornTail() {
             CoreUnderTest one = replicaThatLost(1, TORN);
 
             one.tickUntil(RaftRole.CANDIDATE, 700);
@@ -245,7 +245,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void oneReplicaAloneWaitsForAnOperatorIfWhatIsLostWasDurable() {
+        void singleReplicaWaitsForAnOperatorIfLostEntriesWereDurable() {
             CoreUnderTest one = replicaThatLost(1, ROTTEN);
 
             one.tickFor(3_000);
@@ -382,7 +382,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void replicaVotesAsIfItHadWhatItGaveUpUntilTheLeadersLogHasTakenItsPlace() {
+        void replicaVotesAsIfItHadItsAbandonedEntriesUntilTheLeadersLogReplacesThem() {
             CoreUnderTest one = followerWhoWaitedLongEnough(UNKNOWN);
             one.receive(TWO, append(3, 3, 1, 3, entries(4, 2)));
             RaftOutput.PersistRequest persist = one.take().persist().orElseThrow();
@@ -482,7 +482,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void aMembershipIsNotInForceAnyMoreWhenAnotherEntryComesBackInItsPlace() {
+        void membershipIsNoLongerInEffectWhenARepairReplacesItsEntry() {
             CoreUnderTest one = replicaThatLost(3, UNKNOWN);
             IndexedMembership founding = one.core.membership().orElseThrow();
             Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
@@ -525,7 +525,7 @@ class LostEntriesTest {
 
         /** The entries after it may have been acknowledged, whatever the term of the lost entry was. */
         @Test
-        void aSnapshotOfALostEntryTakesNothingAwayOfWhatLiesBehindIt() {
+        void snapshotOfALostEntryKeepsTheEntriesAfterIt() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
             one.core.corrupt(List.of(new LostEntryRange(4, 7, false, false)));
 
@@ -581,7 +581,7 @@ class LostEntriesTest {
 
         /** The log on disk is empty already, and the core hears of that while something else becomes durable. */
         @Test
-        void whatIsGivenUpWithASnapshotIsRememberedWhileItIsTakenOver() {
+        void entriesAbandonedForASnapshotAreRememberedDuringItsInstallation() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
             one.core.corrupt(List.of(new LostEntryRange(4, 6, false, false)));
             assertThat(one.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
@@ -600,7 +600,7 @@ class LostEntriesTest {
 
         /** It was not lost yet when this process started, in an earlier term than that of the lost entries. */
         @Test
-        void theEndOfALogIsNoLowerThanWhatIsKnownInFrontOfWhatItLost() {
+        void logEndIsNoLowerThanTheKnownEntriesBeforeTheLostOnes() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             one.receive(TWO, append(3, 5, 2, 5, entries(6, 3, 3, 3)));
             one.settle();
@@ -660,7 +660,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void whatWasGivenUpIsRememberedOverRestarts() {
+        void abandonedEntriesAreRememberedAcrossRestarts() {
             RestoredRaftState whole = CoreUnderTest.restored(3, 3, 0, 1, 1, 2);
             CoreUnderTest one = new CoreUnderTest(
                     CoreUnderTest.config(ONE),

@@ -280,7 +280,7 @@ class MembershipTest {
 
         /** D2: what a hollow voter lacks, the removed one may have had alone. */
         @Test
-        void nobodyIsRemovedWhileAnotherVoterIsHollow() {
+        void noReplicaIsRemovedWhileAnotherVoterIsBackfilling() {
             CoreUnderTest one = leaderWithLearner();
             allComplete(one);
             completeFrom(one, THREE, 2);
@@ -317,7 +317,7 @@ class MembershipTest {
 
         /** D2: nor by a hollow leader, which may remove only itself. */
         @Test
-        void hollowLeaderRemovesNobodyElse() {
+        void backfillingLeaderRemovesNoOtherReplica() {
             CoreUnderTest one = leaderWithLearner();
             allComplete(one);
             one.core.setLogRange(2, 1);
@@ -329,7 +329,7 @@ class MembershipTest {
 
         /** A question whether a removal is allowed begins none, neither of another replica nor of the leader. */
         @Test
-        void whatIsOnlyJudgedChangesNothing() {
+        void dryRunChangesNothing() {
             CoreUnderTest one = leaderWithLearner();
             allComplete(one);
             long last = one.core.lastIndex();
@@ -378,7 +378,7 @@ class MembershipTest {
 
         /** A new leader doesn't know what the others hold until they have told it. */
         @Test
-        void nobodyIsRemovedBeforeTheOthersSaidWhatTheyHold() {
+        void noReplicaIsRemovedBeforeTheOthersHaveReportedTheirLogs() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
             one.core.setLogRange(1, 1);
             completeFrom(one, TWO, 1);
@@ -391,7 +391,7 @@ class MembershipTest {
 
         /** Entries that every replica has trimmed are needed by none. */
         @Test
-        void whoLacksOnlyWhatIsTrimmedIsComplete() {
+        void replicaThatLacksOnlyTrimmedEntriesIsComplete() {
             CoreUnderTest one = leaderWithLearner();
             allComplete(one);
             completeFrom(one, THREE, 2);
@@ -1052,7 +1052,7 @@ class MembershipTest {
         }
 
         @Test
-        void completeVoterCampaignsInPlaceOfAHollowOne() {
+        void completeVoterCampaignsInsteadOfABackfillingVoter() {
             CoreUnderTest one = CoreUnderTest.of(ONE, 3, 1, 0, 1);
             CoreUnderTest three = CoreUnderTest.of(THREE, 3, 1, 0, 1);
             three.core.setLogRange(1, 1);
@@ -1094,7 +1094,7 @@ class MembershipTest {
         }
 
         @Test
-        void hollowLeaderHandsOverToACompleteVoter() {
+        void backfillingLeaderTransfersLeadershipToACompleteVoter() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
             one.core.setLogRange(2, 1);
 

@@ -75,7 +75,7 @@ class OldCopyTest {
     }
 
     @Test
-    void voteGoesToNobodyWhoLacksWhatWasAcknowledged() {
+    void candidateThatLacksAcknowledgedEntriesGetsNoVote() {
         CoreUnderTest one = toldOfItsLoss();
         one.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 

@@ -452,7 +452,7 @@ class RaftPaperTest {
         }
 
         @Test
-        void voterThatStillHearsTheLeaderDoesNotHelpOneThatLostIt() {
+        void voterWithALiveLeaderDoesNotSupportACandidateThatLostTheLeader() {
             CoreUnderTest three = CoreUnderTest.of(THREE, 3, 4, 0, 4).following(4);
 
             three.tickFor(100);
@@ -983,7 +983,7 @@ class RaftPaperTest {
 
         /** Found by simulation: the peer's answer was lost, the log was trimmed, and the leader never asked again. */
         @Test
-        void parkedFollowerThatHoldsMoreThanItSaidIsAskedAgain() {
+        void parkedFollowerWithMoreEntriesThanItReportedIsProbedAgain() {
             CoreUnderTest one = CoreUnderTest.establishedLeader();
             one.propose(10);
             one.settle();

@@ -118,7 +118,7 @@ class UnsyncedLossTest {
     }
 
     @Test
-    void whatIsUnknownStaysUnknownOverRestartsUntilThen() {
+    void unknownLogEndIsPersistedUntilItIsResolved() {
         CoreUnderTest one = replica();
 
         one.receive(TWO, append(4, 3, 3, 0, List.of()));

@@ -88,7 +88,7 @@ class AsyncGroupTest {
     }
 
     @Test
-    void groupIsBornAsItsConfigurationSaysAndAReplicaObeysTheGroup() throws Exception {
+    void groupIsBootstrappedWithTheConfiguredFlushModeAndReplicasFollowTheGroup() throws Exception {
         replicas.storage(storage(RaftConfig.FlushMode.ASYNC)).born();
         int follower = replicas.follower();
         replicas.stop(follower);

@@ -14,7 +14,7 @@ class CacheEvictionAgeTrackerTest {
     private static final long SPAN = CacheEvictionAgeTracker.SPAN_NANOS;
 
     @Test
-    void whatCameIsOldAfterOneToTwoSpans() {
+    void entryIsOldAfterOneToTwoIntervals() {
         CacheEvictionAgeTracker recent = new CacheEvictionAgeTracker(0);
 
         assertThat(recent.oldUpTo(10, SPAN - 1)).isZero();

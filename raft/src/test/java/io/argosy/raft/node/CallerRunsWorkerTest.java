@@ -154,7 +154,7 @@ class CallerRunsWorkerTest {
     }
 
     @Test
-    void whatBreaksInATurnOfOthersEndsTheOwnThread() throws InterruptedException {
+    void failureOnACallersThreadEndsTheWorkerThread() throws InterruptedException {
         shared.share(lane);
         sleepOwnThread();
         lane.broken = true;

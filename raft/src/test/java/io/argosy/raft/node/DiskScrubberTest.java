@@ -202,7 +202,7 @@ class DiskScrubberTest {
      * repaired.
      */
     @Test
-    void damageThatSomebodyElseFoundIsToldAsWell() throws IOException {
+    void corruptionFoundOutsideTheScrubIsAlsoReported() throws IOException {
         DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
         run(scrub, 1);
         disk.flip(FOLDER.resolve(SEALED), HEADERS_BYTES + 50_000, 1);
@@ -282,7 +282,7 @@ class DiskScrubberTest {
 
     /** An older version of a file passes every checksum. */
     @Test
-    void aVoteThatAnOlderOneTookThePlaceOfIsWrittenAnew() throws IOException {
+    void voteFileReplacedByAnOlderVersionIsRewritten() throws IOException {
         Path file = FOLDER.resolve("hardstate");
         byte[] older = disk.content(file);
         store.saveHardState(new HardState(9, Optional.of(new ReplicaId(1))));

@@ -96,7 +96,7 @@ class LogApplierTest {
     }
 
     @Test
-    void aRunThatFindsNoRoomComesAgainBeforeAnythingElse() {
+    void batchThatHitsAFullDiskIsRetriedBeforeAnythingElse() {
         machine.full(true);
         applier.applyUpTo(2, true);
         assertThat(work()).isEqualTo(TimeUnit.SECONDS.toNanos(1));
@@ -114,7 +114,7 @@ class LogApplierTest {
     }
 
     @Test
-    void whatFindsNoRoomHoldsUpNoStop() {
+    void fullDiskDoesNotBlockAStop() {
         machine.full(true);
         applier.applyUpTo(2, true);
         work();

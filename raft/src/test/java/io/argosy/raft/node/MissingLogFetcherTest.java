@@ -267,7 +267,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void whatIsCommittedNowhereIsTakenOnlyIfItIsOfTheTermThatWasHere() throws IOException {
+    void uncommittedEntryIsAcceptedOnlyIfItHasTheLocalEntrysTerm() throws IOException {
         assertThatOnlyTheSameEntryIsTaken(0, 0);
     }
 
@@ -313,7 +313,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void whatSomebodyMayStillHaveIsNotLeftOut() throws IOException {
+    void entriesThatAPeerMayStillHaveAreNotSkipped() throws IOException {
         droppable = LAST;
         assertThatNothingIsLeftOut(SECOND_PEER);
     }
@@ -324,7 +324,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void whatNobodyCanGiveDoesNotKeepTheRestFromBeingRepaired() throws IOException {
+    void entriesThatNoPeerHasDoNotBlockTheRepairOfTheRest() throws IOException {
         try (DiskReplicaStore peer = filled(peerDisk);
                 DiskReplicaStore store = filled(disk)) {
             List<Long> files = files(store);
@@ -407,7 +407,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void whatIsNeededOfAFirstFileThatIsLostIsWrittenAnewWhereTheRestIsLeftOut() throws IOException {
+    void neededPartOfALostFirstFileIsRewrittenWhileTheRestIsSkipped() throws IOException {
         List<Long> files = filesOfFilled(disk);
         loseHeaders(files.get(0));
         droppable = LAST;
@@ -452,7 +452,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void whoLostTheTermInFrontItselfDoesNotGiveItForADamagedFile() throws IOException {
+    void peerThatLostThePrecedingTermDoesNotSupplyItForACorruptFile() throws IOException {
         List<Long> files;
         try (DiskReplicaStore peer = filled(peerDisk);
                 DiskReplicaStore store = filled(disk)) {
@@ -476,7 +476,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void whoLostTheTermInFrontItselfDoesNotGiveItForOlderLog() throws IOException {
+    void peerThatLostThePrecedingTermDoesNotSupplyItForABackfill() throws IOException {
         List<Long> files = filesOfFilled(peerDisk);
         loseHeaders(peerDisk, files.get(2));
         try (DiskReplicaStore hurt = open(peerDisk);
@@ -498,7 +498,7 @@ class MissingLogFetcherTest {
      * term.
      */
     @Test
-    void theOnlyFileOfALogComesBackWithTheTermThatWasInFrontOfIt() throws IOException {
+    void onlyFileOfALogIsRepairedWithItsPrecedingTerm() throws IOException {
         try (DiskReplicaStore peer = filled(peerDisk)) {
             long only;
             try (DiskReplicaStore store = filled(disk)) {
@@ -530,7 +530,7 @@ class MissingLogFetcherTest {
 
     /** The applied entries are in no file any more: their terms are unknown here, and no entry follows them. */
     @Test
-    void aLostEndOfTheLogComesBackWhateverTermsItWasOf() throws IOException {
+    void lostLogTailIsRepairedRegardlessOfItsTerms() throws IOException {
         try (DiskReplicaStore peer = filled(peerDisk)) {
             for (long index = LAST + 1; index <= LAST + 3; index++) {
                 peer.log().append(List.of(withTerm(index, 9)));

@@ -82,7 +82,7 @@ class OperationsTest {
     }
 
     @Test
-    void whatMustNotHappenIsRefusedWithItsReason() throws IOException {
+    void forbiddenOperationsAreRejectedWithTheirReasons() throws IOException {
         try (Replicas replicas = three().born()) {
             replicas.commit("open the term");
             replicas.startStranger(4);

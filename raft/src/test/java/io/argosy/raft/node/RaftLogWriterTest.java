@@ -98,7 +98,7 @@ class RaftLogWriterTest {
     }
 
     @Test
-    void whatIsPersistedBehindTheEndOfAsynchronousFlushesSurvivesALossOfPower() throws IOException {
+    void writesAfterAsyncFlushingEndsSurviveAPowerLoss() throws IOException {
         for (int seed = 0; seed < 20; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             FaultyDisk disk = new FaultyDisk(random);
@@ -207,7 +207,7 @@ class RaftLogWriterTest {
     }
 
     @Test
-    void whatCameBeforeATrimSurvivesALossOfPowerAfterIt() throws IOException {
+    void writesBeforeATrimSurviveAPowerLossAfterIt() throws IOException {
         for (int seed = 0; seed < 20; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             FaultyDisk disk = new FaultyDisk(random);

@@ -96,7 +96,7 @@ class RaftServerTest {
     }
 
     @Test
-    void theOthersGoOnWhenTheLeaderStopsAndItCatchesUpWhenItComesBack() throws IOException {
+    void followersContinueWhenTheLeaderStopsAndItCatchesUpAfterARestart() throws IOException {
         try (Replicas replicas = three().born()) {
             replicas.commit("before");
             int first = replicas.leader();
@@ -412,7 +412,7 @@ class RaftServerTest {
     }
 
     @Test
-    void whatMakesRoomIsTakenBeyondTheLimitOfTheLogButNotWithoutEnd() throws IOException {
+    void entriesThatFreeSpaceMayExceedTheLogLimitByABoundedAmount() throws IOException {
         try (Replicas replicas = Replicas.inMemory(folder, 1, network)
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 2 << 20))
                 .born()) {
@@ -461,7 +461,7 @@ class RaftServerTest {
     }
 
     @Test
-    void aStateWithoutRoomMakesProposalsBusyAndIsAppliedWhenThereIsRoom() throws IOException {
+    void fullStateDiskMakesProposalsBusyUntilThereIsSpaceToApply() throws IOException {
         try (Replicas replicas = Replicas.inMemory(folder, 1, network).born()) {
             replicas.commit("first");
             replicas.machine(1).full(true);

@@ -121,7 +121,7 @@ class RepairTest {
 
     /** Damage in files that no reader touches, while the replica runs. */
     @Test
-    void whatRotsAtRestInAnyFileIsFoundByAScrubAndBroughtBack() throws Exception {
+    void corruptionAtRestInAnyFileIsFoundByAScrubAndRepaired() throws Exception {
         try (Replicas replicas = three().born()) {
             // What a follower gets at once lies in one file, however large.
             for (int file = 0; file < 4; file++) {

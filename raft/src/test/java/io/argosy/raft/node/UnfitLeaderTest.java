@@ -145,7 +145,7 @@ class UnfitLeaderTest {
 
     @Test
     @Tag("R35")
-    void aLeaderWithAFullDiskHandsOverToOneWithRoom() {
+    void leaderWithAFullDiskTransfersLeadershipToAReplicaWithFreeSpace() {
         for (RaftStatus status = first().status(); !status.diskFull(); status = first().status()) {
             assertThat(status.leading()).isTrue();
             propose(first(), 100_000);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *   <li>append ABA: {@code requestOfTheSameTermDoesNotAttestWhatReplacedItsTail},
  *       {@code durabilityOfReplacedEntriesDoesNotCountForTheirSuccessors}
  *   <li>read-index retry: {@code retriedReadIsNotConfirmedByAnswersToTheFirst}
- *   <li>pre-vote with check-quorum: {@code whoReturnsWithAHigherTermFollowsAndTheGroupGoesOn},
+ *   <li>pre-vote with check-quorum: {@code replicaThatReturnsWithAHigherTermFollowsAndTheGroupContinues},
  *       {@code replicaThatWasCutOffComesBackWithoutDeposingTheLeader}
  * </ul>
  */
@@ -92,7 +92,7 @@ class ClassicTracesTest {
      * again and again.
      */
     @Test
-    void whoReturnsWithAHigherTermFollowsAndTheGroupGoesOn() {
+    void replicaThatReturnsWithAHigherTermFollowsAndTheGroupContinues() {
         World world = World.calm(3, 5);
         world.runFor(1_000 * MILLI);
         SimulatedNode leader = world.anyLeader().orElseThrow();

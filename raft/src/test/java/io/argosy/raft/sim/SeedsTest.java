@@ -62,7 +62,7 @@ class SeedsTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {6, 45, 50, 73, 155})
-    void whatALogFindsWhenItOpensIsDurable(long seed) {
+    void entriesFoundWhenALogOpensAreDurable(long seed) {
         assertThatSeed(seed, AS_THEY_RAN);
     }
 
@@ -80,7 +80,7 @@ class SeedsTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {11, 19, 371, 496, 3877, 222276, 222790, 300540, 602986, 627397})
-    void whoLagsOrIsDamagedIsMadeWholeAgain(long seed) {
+    void laggingOrCorruptReplicaIsRepaired(long seed) {
         assertThatSeed(seed, AS_THEY_RAN);
     }
 
@@ -146,7 +146,7 @@ class SeedsTest {
      * What was known of the terms of damaged entries was applied to the entries that replaced them and were then lost.
      */
     @Test
-    void whatIsKnownOfDamagedEntriesGoesWithTheirTruncation() {
+    void metadataOfCorruptEntriesIsDroppedWithTheirTruncation() {
         assertThatSeed(10403952, AS_THEY_RAN);
     }
 
@@ -158,7 +158,7 @@ class SeedsTest {
 
     /** The file's index still named the places of a torn record's entries, where other entries were written later. */
     @Test
-    void whatIsWrittenInPlaceOfATornWriteCanBeRead() {
+    void entryThatOverwritesATornWriteIsReadable() {
         assertThatSeed(60054695, EnumSet.of(FaultClass.DIRECT_IO));
     }
 

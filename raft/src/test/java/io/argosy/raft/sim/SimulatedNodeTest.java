@@ -14,7 +14,7 @@ class SimulatedNodeTest {
     private static final long MILLI = 1_000_000;
 
     @Test
-    void whatComesDuringTwoPausesIsToldInItsOrder() {
+    void eventsDuringTwoPausesAreDeliveredInOrder() {
         World world = World.calm(3, 1);
         SimulatedNode node = world.nodes().get(0);
         List<String> heard = new ArrayList<>();

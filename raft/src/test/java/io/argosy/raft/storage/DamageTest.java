@@ -337,7 +337,7 @@ class DamageTest {
     /** What was learned of the terms of damaged entries says nothing of those that came in their place. */
     @Test
     @Tag("R20")
-    void whatIsKnownOfDamagedEntriesGoesWithTheirTruncation() throws IOException {
+    void metadataOfCorruptEntriesIsDroppedWithTheirTruncation() throws IOException {
         DiskReplicaStore store = open(disk);
         Path file = FOLDER.resolve(logs(disk).get(logs(disk).size() - 1));
         long index = store.log().lastIndex() + 1;

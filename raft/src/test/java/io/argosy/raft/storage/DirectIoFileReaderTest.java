@@ -38,7 +38,7 @@ class DirectIoFileReaderTest {
     }
 
     @Test
-    void readsWhatIsThereWhereverItBegins() throws IOException {
+    void readsTheFileContentFromAnyPosition() throws IOException {
         for (int i = 0; i < 200; i++) {
             int from = random.nextInt(content.length);
             int bytes = 1 + random.nextInt(3 * ROOM_BYTES);
@@ -55,7 +55,7 @@ class DirectIoFileReaderTest {
     }
 
     @Test
-    void whatIsInMemoryIsReadFromThereUntilItMayHaveLeft() throws IOException {
+    void cachedDataIsReadFromMemoryUntilItMayHaveBeenEvicted() throws IOException {
         long part = 7 * DirectIoFileReader.PART_BYTES;
         inMemory = true;
         assertThat(reads.shouldBypass(part, PIECE)).isFalse();

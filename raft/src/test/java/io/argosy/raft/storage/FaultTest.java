@@ -173,7 +173,7 @@ class FaultTest {
 
     /** A write is torn in the middle of a record, and other entries are written in its place. */
     @Test
-    void whatIsWrittenInPlaceOfATornWriteCanBeRead() throws IOException {
+    void entryThatOverwritesATornWriteIsReadable() throws IOException {
         DiskReplicaStore store = open(1 << 20);
         adopt(store);
         Path file = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
@@ -363,7 +363,7 @@ class FaultTest {
 
     /** A killed process leaves its writes in the page cache; the next one counts them as its log. */
     @Test
-    void whatAKilledProcessWroteIsDurableOnceItWasFoundAgain() throws IOException {
+    void writesOfAKilledProcessAreDurableAfterRecovery() throws IOException {
         DiskReplicaStore store = open(64 << 10);
         adopt(store);
         store.saveHardState(new HardState(3, Optional.empty()));
@@ -383,7 +383,7 @@ class FaultTest {
 
     /** Pages whose force failed pass for clean, yet they are not on the disk. */
     @Test
-    void whatAFailedForceLeftInMemoryIsDurableOnceItWasFoundAgain() throws IOException {
+    void writesLeftInMemoryByAFailedFsyncAreDurableAfterRecovery() throws IOException {
         for (int failing = 1; failing <= 4; failing++) {
             disk = new FaultyDisk(new java.util.SplittableRandom(failing));
             DiskReplicaStore store = open(64 << 10);
@@ -496,7 +496,7 @@ class FaultTest {
      */
     @Test
     @Tag("R33")
-    void aTornEndIsGoneAndNothingOfItIsFoundBehindWhatIsWrittenThere() throws IOException {
+    void tornTailIsRemovedAndDoesNotReappearAfterNewWrites() throws IOException {
         Path file = FOLDER.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         DiskReplicaStore store = open(64 << 10);
         adopt(store);

@@ -141,7 +141,7 @@ class KeeperFailureTest {
 
     /** The listener may end the process, so the note must be on disk before it is called. */
     @Test
-    void nobodyIsToldOfTheFailureBeforeItIsNoted() throws Exception {
+    void failureIsRecordedBeforeItIsReported() throws Exception {
         NoteHeldBack disk = new NoteHeldBack();
         try (DiskReplicaStore store = written(disk)) {
             disk.noting.await();

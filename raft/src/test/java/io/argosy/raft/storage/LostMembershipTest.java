@@ -112,7 +112,7 @@ class LostMembershipTest {
     }
 
     @Test
-    void itStaysInForceOnceItsEntryIsTrimmed() throws IOException {
+    void membershipStaysInEffectAfterItsEntryIsTrimmed() throws IOException {
         long lost = changeAndLoseIt(second);
         long next;
         try (DiskReplicaStore store = open()) {
@@ -129,7 +129,7 @@ class LostMembershipTest {
     }
 
     @Test
-    void itIsInForceAgainOnceALaterOneIsTruncated() throws IOException {
+    void membershipIsInEffectAgainAfterALaterOneIsTruncated() throws IOException {
         long file = changeAndLoseIt(second);
         try (DiskReplicaStore store = open()) {
             fill(store, 1);
@@ -161,7 +161,7 @@ class LostMembershipTest {
     }
 
     @Test
-    void aTruncatedOneIsNotInForceWhenTheEntryInItsPlaceIsLost() throws IOException {
+    void truncatedMembershipIsNotInEffectWhenTheEntryThatReplacedItIsLost() throws IOException {
         long file;
         try (DiskReplicaStore store = open()) {
             file = beginFile(store);
@@ -179,7 +179,7 @@ class LostMembershipTest {
     }
 
     @Test
-    void oneThatNoLogHoldsAnyMoreIsNotInForce() throws IOException {
+    void membershipThatNoLogContainsIsNotInEffect() throws IOException {
         try (DiskReplicaStore store = open()) {
             store.log().truncateFrom(change(store, second));
         }
@@ -192,7 +192,7 @@ class LostMembershipTest {
 
     /** The tail mark is older than the entry, so that only the state machine knows that it was there. */
     @Test
-    void whatTheStateMachineHasAppliedIsInForceThoughTheLogEndsInFrontOfIt() throws IOException {
+    void appliedMembershipIsInEffectEvenIfTheLogEndsBeforeIt() throws IOException {
         FaultyDisk cut;
         Path file;
         long endBytes;
@@ -223,7 +223,7 @@ class LostMembershipTest {
 
     /** An entry that was never committed may come back as another one. */
     @Test
-    void whatARepairBringsBackTakesThePlaceOfWhatTheFilesSay() throws IOException {
+    void repairedEntriesOverrideTheMembershipInTheFiles() throws IOException {
         long file = changeAndLoseIt(second);
         try (DiskReplicaStore store = open()) {
             fill(store, 1);
@@ -260,7 +260,7 @@ class LostMembershipTest {
      * over.
      */
     @Test
-    void aSnapshotThatIsBeingTakenOverTellsWhatIsInForce() throws IOException {
+    void snapshotThatIsBeingInstalledDeterminesTheMembership() throws IOException {
         byte[] recordedBefore = disk.content(FILE);
         long lost = changeAndLoseIt(second);
         try (Disk.DiskFile file = disk.open(FILE, false)) {

@@ -155,7 +155,7 @@ class OpenSegmentLimiterTest {
 
     /** A reader that has acquired a segment before it was dropped can still read it. */
     @Test
-    void whoReadsADroppedSegmentKeepsItsFile() throws IOException {
+    void readerOfADroppedSegmentKeepsItsFileOpen() throws IOException {
         DiskReplicaStore store = open();
         append(store, 30);
         LogSegment dropped = new LogSegment(

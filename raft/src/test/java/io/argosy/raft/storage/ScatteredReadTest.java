@@ -148,7 +148,7 @@ class ScatteredReadTest {
     }
 
     @Test
-    void aPlaceThatCannotBeReadCostsOnlyTheEntryThatLiesThere() throws IOException {
+    void unreadablePositionLosesOnlyTheEntryStoredThere() throws IOException {
         int damaged = 20;
         while (payloads.get(damaged - 1).length < 10_000) {
             damaged++;
@@ -180,7 +180,7 @@ class ScatteredReadTest {
     }
 
     @Test
-    void damageEndsTheReadInFrontOfItAndIsNamedWhenItComesFirst() throws IOException {
+    void readStopsBeforeCorruptionAndReportsItIfItComesFirst() throws IOException {
         int damaged = payloads.size() - 40;
         while (payloads.get(damaged - 1).length < 500) {
             damaged++;
@@ -198,7 +198,7 @@ class ScatteredReadTest {
     }
 
     @Test
-    void whatWasTrimmedOrIsNotThereIsNamed() throws IOException {
+    void trimmedOrMissingEntriesAreReported() throws IOException {
         long first = payloads.size() / 2;
         store.log().trim(first);
         assertThat(store.log().firstIndex()).isGreaterThan(1);

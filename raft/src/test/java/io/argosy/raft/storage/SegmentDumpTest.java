@@ -64,7 +64,7 @@ class SegmentDumpTest {
     }
 
     @Test
-    void whatLiesBehindTheLastRecordIsNoDamage() throws IOException {
+    void bytesAfterTheLastRecordAreNotCorruption() throws IOException {
         write();
         int end = disk.content(FILE).length;
         try (Disk.DiskFile file = disk.open(FILE, false)) {

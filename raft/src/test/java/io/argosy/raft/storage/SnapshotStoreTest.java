@@ -312,7 +312,7 @@ class SnapshotStoreTest {
     /** R25: the log of the replica that installs it begins after its index; later memberships come as entries. */
     @Test
     @Tag("R25")
-    void whatIsOfferedNamesTheMembershipOfItsOwnIndex() throws IOException {
+    void offeredSnapshotHasTheMembershipAtItsOwnIndex() throws IOException {
         DiskReplicaStore store = storeWithLog(new FaultyDisk(random));
         Membership second = membership(uuid());
         Membership third = membership(uuid());

@@ -134,7 +134,7 @@ class SpareSegmentPoolTest {
 
     /** A device may hold up all writes while it takes back the blocks of a large file. */
     @Test
-    void whatIsTooMuchIsGivenBackLittleByLittle() throws IOException {
+    void excessSpareSpaceIsReleasedGradually() throws IOException {
         disk.createDirectories(FOLDER);
         for (int i = 0; i < 4; i++) {
             try (Disk.DiskFile file = disk.open(FOLDER.resolve(i + SpareSegmentPool.SUFFIX), true)) {

@@ -254,7 +254,7 @@ final class AdminOfProgramsTest {
     }
 
     @Test
-    void whatCannotBeIsRefusedWithItsReason() {
+    void invalidRequestsAreRejectedWithTheirReasons() {
         refused(Code.ILLEGAL_TOPIC, "a.b", () -> admin.createTopic("a.b"));
         refused(
                 Code.BAD_REQUEST,
@@ -380,7 +380,7 @@ final class AdminOfProgramsTest {
     }
 
     @Test
-    void aUserSeesAndDoesWhatItsRightsAllow() throws Exception {
+    void userCanSeeAndDoWhatItsPermissionsAllow() throws Exception {
         admin.createTopic("not-yours");
         done("user", "create", "clerk", "--secret-from", secret.toString());
         done("acl", "grant", "clerk", "manage", "topic:clerk-*");

@@ -193,7 +193,7 @@ final class CliContractTest {
     }
 
     @Test
-    void nobodyReachableEndsWithThreeAndSaysWhere() throws IOException {
+    void unreachableClusterExitsWithCodeThreeAndNamesTheAddress() throws IOException {
         Path secret = secretFile();
         for (List<String> args : List.of(
                 List.of("produce", "t", "-m", "a", "-e", NOBODY, "--timeout", "500ms"),

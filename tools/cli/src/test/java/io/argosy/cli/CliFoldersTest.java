@@ -44,7 +44,7 @@ final class CliFoldersTest {
     private static final Pattern NAMED = Pattern.compile("io\\.argosy\\.cli\\.(\\w+)");
 
     @Test
-    void aFolderKnowsOnlyThoseBelowIt() throws IOException {
+    void packageDependsOnlyOnLowerPackages() throws IOException {
         List<String> upwards = new ArrayList<>();
         int seen = 0;
         for (Path file : sources()) {

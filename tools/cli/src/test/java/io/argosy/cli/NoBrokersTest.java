@@ -84,7 +84,7 @@ final class NoBrokersTest {
     }
 
     @Test
-    void programsAreToldInJson() throws IOException {
+    void missingBrokersAreReportedInJsonOutput() throws IOException {
         for (String command : List.of("dlq list", "topic list", "dlq show billing", "timer list")) {
             Run run = run(command, "-o", "json");
 

@@ -85,7 +85,7 @@ final class TwoGroupsTest extends GrowingCluster {
 
     @Test
     @Order(1)
-    void aMessageGoesToTheGroupThatHasItsTopicWhoeverIsAsked() throws IOException {
+    void messageReachesTheBrokerGroupOfItsTopicThroughAnyServer() throws IOException {
         json("topic create orders --broker-group g2");
         awaitRoutes("orders");
         done("g1", "produce", "orders", "-m", "an order");

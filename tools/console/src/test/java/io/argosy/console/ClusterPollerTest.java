@@ -216,7 +216,7 @@ class ClusterPollerTest {
     }
 
     @Test
-    void lettersAreCountedAgainOnlyWhenSomeHaveComeOrGoneBack() {
+    void deadLettersAreRecountedOnlyAfterAdditionsOrRedrives() {
         late(1);
         ObjectNode topic = row(topics, "%DLQ%billing", "g1").put("messages", 58);
         ObjectNode back = row(groups, "%REDRIVE%billing", "g1").put("done", 32);
@@ -277,7 +277,7 @@ class ClusterPollerTest {
     }
 
     @Test
-    void whatNoLeaderTellsIsNotZero() {
+    void figuresWithoutALeaderAreUnknownInsteadOfZero() {
         late(1);
         row(topics, "orders", "g1");
 

@@ -104,7 +104,7 @@ class LoginTest {
     }
 
     @Test
-    void strangersWhoNeverEndTheirRequestsKeepNoUserWaiting() throws Exception {
+    void unauthenticatedClientsWithUnfinishedRequestsBlockNoUser() throws Exception {
         List<Socket> strangers = new ArrayList<>();
         try {
             for (int i = 0; i < 64; i++) {

@@ -239,7 +239,7 @@ class WebConsoleServerTest {
     }
 
     @Test
-    void whatACommandRefusesIsSaidInItsWords() throws Exception {
+    void rejectedCommandReturnsItsOwnErrorMessage() throws Exception {
         HttpResponse<String> refused = http.send(
                 post("{\"words\": [\"group\", \"resume\", \"nothing\"]}").build(), BodyHandlers.ofString());
 

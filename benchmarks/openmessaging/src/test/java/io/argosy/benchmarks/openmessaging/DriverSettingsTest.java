@@ -46,7 +46,7 @@ class DriverSettingsTest {
     }
 
     @Test
-    void whatIsLeftOutHasItsDefault() throws IOException {
+    void omittedSettingsHaveTheirDefaults() throws IOException {
         DriverSettings settings = load("""
                 producer:
                   compression: lz4

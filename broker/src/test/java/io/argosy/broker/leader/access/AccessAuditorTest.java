@@ -34,7 +34,7 @@ class AccessAuditorTest {
     }
 
     @Test
-    void whoReadsATopicIsNotedOnceAnHour() {
+    void topicReadsAreAuditedOnceAnHour() {
         noticed.read(operator("anna"), "orders");
         noticed.read(operator("anna"), "orders");
         noticed.read(operator("bob"), "orders");
@@ -67,7 +67,7 @@ class AccessAuditorTest {
     }
 
     @Test
-    void whatIsRefusedIsNotedForEachResource() {
+    void rejectionsAreAuditedForEachResource() {
         for (String topic : List.of("a", "b", "a")) {
             noticed.denied(operator("anna"), "AlterTopic", "topic:" + topic, "no");
             noticed.denied(operator("anna"), "DeleteTopic", "topic:" + topic, "no");

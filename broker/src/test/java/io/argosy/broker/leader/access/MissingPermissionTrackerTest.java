@@ -78,7 +78,7 @@ class MissingPermissionTrackerTest {
 
     /** Operators copy the commands: two of them would grant too much. */
     @Test
-    void aClientThatAskedWhereATopicIsIsOneEntryUntilItHasAnyRightThere() {
+    void routeQueriesOfAClientAreOneEntryUntilItHasAnyPermissionOnTheTopic() {
         Client shop = new Client("client", new AuthenticationResult("shop", ""), "10.0.0.1:1");
         ClusterSettings without = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)

@@ -95,7 +95,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void whatAConsumerWantsWaitsForItWhileItIsAwayForAnHour() {
+    void matchingMessagesWaitForAConsumerThatIsAbsentForAnHour() {
         createTopic(TopicType.NORMAL);
         consumerOfBLeaves();
         send("b2", "b", "");
@@ -240,7 +240,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
 
     /** Its place in the message group is over then. */
     @Test
-    void whatWaitsForAnAbsentConsumerHoldsUpNoMessageGroupAndIsFoundWhenItComesBack() {
+    void messageForAnAbsentConsumerBlocksNoMessageGroupAndIsDeliveredWhenItReturns() {
         createTopic(TopicType.FIFO);
         filters = tags("a", "b");
         send("b1", "b", "k");
@@ -334,7 +334,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void whatOnlyAbsentConsumersWantIsPassedOverAsLongAsAnOlderReplicaMayHaveToReadTheLog() {
+    void messagesOnlyForAbsentConsumersAreSkippedWhileAnOlderReplicaMayReadTheLog() {
         filtersKept = false;
         createTopic(TopicType.NORMAL);
         consumerOfBLeaves();
@@ -347,7 +347,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void whatNoFilterWantsHoldsUpItsMessageGroupOnlyUntilAllFiltersAreKnown() {
+    void unmatchedMessageBlocksItsMessageGroupOnlyUntilAllFiltersAreKnown() {
         createTopic(TopicType.FIFO);
         send("m1", "b", "k");
         send("m2", "a", "k");
@@ -361,7 +361,7 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void whatNoFilterWantsIsPassedOverOnceAllFiltersAreKnown() {
+    void unmatchedMessagesAreSkippedOnceAllFiltersAreKnown() {
         createTopic(TopicType.NORMAL);
         send("m1", "b", "");
         receive("c1", "a");

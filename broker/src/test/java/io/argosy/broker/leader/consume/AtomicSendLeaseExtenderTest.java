@@ -98,7 +98,7 @@ class AtomicSendLeaseExtenderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void anInputComesAgainAfterItsGroupWentBack() {
+    void inputMessageIsRedeliveredAfterAnOffsetReset() {
         Claim.Held held = claim(receive(false).messages().get(0));
         assertThat(store(held, "a")).isEqualTo(Outcome.DONE);
         List<CommandProposer.Outcome<?>> answers = new ArrayList<>();

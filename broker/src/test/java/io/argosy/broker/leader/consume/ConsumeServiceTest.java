@@ -116,7 +116,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void whatIsAcknowledgedNeverComesAgain() {
+    void acknowledgedMessageIsNeverRedelivered() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
 
@@ -139,7 +139,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void entriesOfOneAcknowledgementAreJudgedOneByOne() {
+    void entriesOfOneAckRequestAreValidatedIndividually() {
         f.publish(0, 2);
         Sink received = f.call("c1", receive("g"));
 
@@ -161,7 +161,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void anUnacknowledgedMessageComesAgainWhenItsTimeIsOver() {
+    void unacknowledgedMessageIsRedeliveredAfterItsInvisibleDuration() {
         f.publish(0, 1);
         Sink first = f.call("c1", receive("g"));
         Sink second = f.call("c2", receive("g").setLongPollingTimeout(seconds(20)));
@@ -346,7 +346,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void oneMessageWakesOneOfManyWaitingReceives() {
+    void singleMessageWakesOnlyOneOfManyWaitingReceives() {
         Sink first = f.call("c1", receive("g"));
         Sink second = f.call("c2", receive("g"));
 
@@ -433,7 +433,7 @@ class ConsumeServiceTest {
 
     /** As after a broken stream between replicas: the first answer finds that its call is over. */
     @Test
-    void whatTheSameRequestHasGotAgainIsNotTakenBack() {
+    void messagesResentToARetriedRequestAreNotReleased() {
         f.publish(0, 1);
         f.raft.holdReads(true);
         Sink first = f.call("c1", push("g").setAttemptId("a"));
@@ -551,7 +551,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void whatComesAfterAnAcknowledgementAtANewLeaderIsReceived() {
+    void messagesAfterAnAckAtANewLeaderAreReceived() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
         f.pass(100);
@@ -926,7 +926,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void whatIsUnderWayWhenATopicIsDeletedLeavesNoProgress() {
+    void inFlightMessagesOfADeletedTopicLeaveNoProgress() {
         f.publish(0, 1);
         f.call("c1", receive("g"));
 
@@ -975,7 +975,7 @@ class ConsumeServiceTest {
 
     /** Programs look for these words of the official server. */
     @Test
-    void aDurationThatIsTooShortIsRefusedInTheOfficialWords() {
+    void tooShortDurationIsRejectedWithRocketMqsErrorText() {
         assertThat(f.call("c1", receive("g").setInvisibleDuration(seconds(9))).receiveText())
                 .contains("the invisibleTime is too small");
     }
@@ -1140,7 +1140,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void aLeaderThatLeadsAgainSendsNothingThatItHandedOutBefore() {
+    void reelectedLeaderSendsNoDeliveryOfItsEarlierTerm() {
         f.publish(0, 1);
         f.raft.holdReads(true);
         Sink before = f.call("c", receive("g"));

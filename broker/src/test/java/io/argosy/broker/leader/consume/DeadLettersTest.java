@@ -82,7 +82,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aLetterHasTheFailureOfItsLastAttemptWhoeverLeads() {
+    void deadLetterKeepsItsLastFailureAcrossLeaderChanges() {
         attempts(2, 1);
         publish(1);
         fail("NoRoute: first");
@@ -171,7 +171,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void eachIsALetterOnceWhoeverLeads() {
+    void eachMessageIsDeadLetteredOnceAcrossLeaderChanges() {
         attempts(1);
         publish(30);
         assertThat(receive(false).messages()).hasSize(30);
@@ -237,7 +237,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aLetterThatFailsStaysALetter() {
+    void deadLetterThatFailsStaysInTheDeadLetterQueue() {
         attempts(1);
         publish(1);
         receive(false);
@@ -305,7 +305,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
 
     /** A yes means that the letter is there; else the next leader is asked, with the same handle. */
     @Test
-    void aConsumerHearsThatItsMessageIsThereOnceItIs() throws Exception {
+    void consumerGetsItsResponseOnceTheMessageIsDeadLettered() throws Exception {
         publish(1);
         Message message = receive(true).messages().get(0);
         pass(1);
@@ -322,7 +322,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
 
     /** The log says that it is a letter, whatever its consumer decided meanwhile. */
     @Test
-    void aLetterIsInNobodysHandsThoughItsTimeWasExtendedOnItsWay() {
+    void deadLetterIsNotLeasedEvenIfItsLeaseWasExtendedDuringTheMove() {
         publish(1);
         leader.commit(new CreateTopic(1, LETTERS, 1, java.time.Duration.ofDays(3)));
         Message message = receive(false).messages().get(0);
@@ -357,7 +357,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aDeletedTopicOfLettersComesBack() {
+    void deletedDeadLetterTopicIsCreatedAgain() {
         attempts(1);
         publish(1);
         receive(false);
@@ -371,7 +371,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void lettersGoBackOnceHoweverOftenSomebodyBegins() {
+    void deadLettersAreRedrivenOnceEvenIfTheRedriveStartsRepeatedly() {
         attempts(1);
         publish(5);
         receive(false);
@@ -403,7 +403,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void lettersThatAFilterLeavesOutCanStillGoBack() {
+    void deadLettersThatAFilterExcludesCanStillBeRedriven() {
         attempts(1);
         publish(5);
         receive(false);
@@ -610,7 +610,7 @@ class DeadLettersTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void whatIsNotThereCannotBeMoved() {
+    void missingMessageCannotBeMoved() {
         publish(1);
         assertThat(bury(1, 0).problem()).contains("never read topic orders");
         receive(false);

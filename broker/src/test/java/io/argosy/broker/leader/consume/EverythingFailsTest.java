@@ -263,7 +263,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void whatHasFailedTakesTurnsAndItsAttemptsDoNotCount(boolean push) {
+    void failedMessagesAreRetriedInTurnWithoutUsingUpAttempts(boolean push) {
         publish(0, 3);
         publish(1, 3);
         new Program("c", push);
@@ -322,7 +322,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aGroupWithAttemptsOfItsOwnWaitsOnlyIfItIsToldTo(boolean told) {
+    void groupWithItsOwnAttemptLimitBacksOffOnlyIfConfiguredTo(boolean told) {
         attempts(3, 20);
         if (told) {
             ifAllFail(AllFailPolicy.WAIT);
@@ -378,7 +378,7 @@ class EverythingFailsTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void aSeekDoesNotEndItAndAConsumerIsToldWhyNothingComes() {
+    void seekDoesNotEndTheBackoffAndTheConsumerIsToldTheReason() {
         publish(10);
         new Program("c", true);
         run(100);

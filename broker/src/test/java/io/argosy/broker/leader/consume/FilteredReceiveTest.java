@@ -146,7 +146,7 @@ class FilteredReceiveTest {
     }
 
     @Test
-    void whatALivingClientMayWantWaitsForIt() {
+    void messageThatMayMatchALiveClientWaitsForThatClient() {
         f.audience = Optional.of(Set.of(MessageFilter.ofTags("b")));
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");

@@ -194,7 +194,7 @@ class LostResponsesTest {
 
     /** Though it looks like one that never arrived. */
     @Test
-    void whatEndsEveryConsumerAtOnceLosesAnAttemptForEach() {
+    void messageThatCrashesEveryConsumerUsesOneAttemptPerCrash() {
         f.publish(0, 1);
         assertThat(endsWithItsAnswer("c1").attempt(0)).isEqualTo(1);
         assertThat(endsWithItsAnswer("c2").attempt(0)).isEqualTo(2);
@@ -219,7 +219,7 @@ class LostResponsesTest {
 
     /** Answers that wait for a quorum hold the memory, so that the next ones have room for few messages. */
     @Test
-    void whatARepeatedAnswerHadNoRoomForComesAgain() {
+    void messagesThatDoNotFitIntoARepeatedResponseAreRedelivered() {
         f.publish(0, 4, ByteString.copyFrom(new byte[40_000]));
         assertThat(f.call(ours(), receive(0, "a")).ids()).hasSize(4);
         long mostBytes = (64 << 20) - 100_000;
@@ -255,7 +255,7 @@ class LostResponsesTest {
      * they get it.
      */
     @Test
-    void whatItsClientCannotTakeHoldsUpNothingAndFails() {
+    void messageThatItsClientCannotReceiveFailsWithoutBlockingOthers() {
         f.publish(0, 30);
         Set<String> taken = new TreeSet<>();
         int attempts = 0;
@@ -286,7 +286,7 @@ class LostResponsesTest {
 
     /** With filters each change wakes the receives that wait, also the one that has just given up the message. */
     @Test
-    void whatItsClientCannotTakeFailsThoughNothingElseIsThere() {
+    void messageThatItsClientCannotReceiveFailsEvenIfItIsTheOnlyOne() {
         f.publish(0, 1, "large");
         List<Integer> attempts = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
@@ -333,7 +333,7 @@ class LostResponsesTest {
     }
 
     @Test
-    void whatAConsumerHasRefusedIsNotToBlameForItsEnd() {
+    void nackedMessageIsNotBlamedForItsConsumersCrash() {
         f.publish(0, 2);
         Sink had = f.call("c", push("g"));
         f.change("g", had.handle(0), 3600);
@@ -346,7 +346,7 @@ class LostResponsesTest {
     }
 
     @Test
-    void whatEndsWithSeveralOthersIsExcusedOnce() {
+    void messageThatIsInFlightWithOthersDuringACrashIsExcusedOnce() {
         f.publish(0, 2);
         endsWithItsAnswer("c1");
         Sink next = f.call("c2", push("g"));

@@ -64,7 +64,7 @@ final class MemoryForAnswersTest {
     }
 
     @Test
-    void receiveThatFindsNoRoomInItsPollingTimeIsToldToTryAgainAndTakesNothing() {
+    void receiveWithoutMemoryDuringItsPollIsToldToRetryAndLeasesNothing() {
         f.publish(0, 1, LONG);
         leave(LONG_BYTES);
         Sink waiting = f.call("c1", receive("g"));

@@ -197,7 +197,7 @@ class MessageOrderTest extends ConsumersOfAGroup {
 
     /** Who has what is in the log before anybody gets it. */
     @Test
-    void aNewLeaderGivesNobodyWhatFollowsAMessageThatSomebodyHas() {
+    void newLeaderDoesNotDeliverTheSuccessorOfAnInFlightMessage() {
         createTopic(2);
         send("a", 1);
         Message had = receive(true).messages().get(0);

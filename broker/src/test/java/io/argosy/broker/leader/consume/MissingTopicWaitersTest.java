@@ -50,7 +50,7 @@ class MissingTopicWaitersTest {
     }
 
     @Test
-    void whoLeavesOnceTheWaitIsOverChangesNothing() {
+    void cancellingAfterTheWaitHasEndedChangesNothing() {
         Sink tired = f.call("c1", receive("g"));
         f.pass(5100);
         tired.cancel();
@@ -65,7 +65,7 @@ class MissingTopicWaitersTest {
     }
 
     @Test
-    void whoLeftIsNotAnsweredAndTakesNoPlace() {
+    void cancelledWaiterGetsNoResponseAndUsesNoCapacity() {
         ConsumingFixture small = new ConsumingFixture(new ConsumeConfig(1000, 1000, 10, 1, true));
         small.deleteTopic();
         small.call("c1", receive("g")).cancel();

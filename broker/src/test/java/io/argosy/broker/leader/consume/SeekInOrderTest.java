@@ -210,7 +210,7 @@ class SeekInOrderTest extends ConsumersOfAGroup {
     }
 
     @Test
-    void whatWaitsForItsNextAttemptComesAtOnce() {
+    void messageThatWaitsForARetryIsDeliveredImmediately() {
         attempts(5, 600);
         send("a1", "a2");
         Sink old = receive("old", true);

@@ -46,7 +46,7 @@ class SeekTest {
     }
 
     @Test
-    void whatIsBehindASkipStaysAsItWas() {
+    void messagesBeyondASkipKeepTheirState() {
         f.publish(0, 10);
         Sink held = f.call("c1", push("g"));
         assertThat(f.acked("g", held.handle(8))).isEqualTo(Code.OK);
@@ -94,7 +94,7 @@ class SeekTest {
     }
 
     @Test
-    void whatIsToComeAgainIsAcknowledgedByNoOldHandle() {
+    void oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered() {
         f.publish(0, 5);
         Sink first = f.call("c1", push("g"));
         assertThat(f.acked("g", first.handle(0))).isEqualTo(Code.OK);
@@ -126,7 +126,7 @@ class SeekTest {
 
     /** Its replica calls again at once, as after a change of leader. */
     @Test
-    void whoWaitsAsksAgain() {
+    void waitingConsumerIsToldToPollAgain() {
         f.publish(0, 1);
         f.call("c1", push("g"));
         Sink waiting = f.call("c2", push("g"));

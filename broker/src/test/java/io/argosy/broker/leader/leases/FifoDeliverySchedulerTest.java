@@ -108,7 +108,7 @@ class FifoDeliverySchedulerTest extends SubscriptionAlone {
      * Somebody had it when this leader came, and only its time ended since: it was never counted among those that wait.
      */
     @Test
-    void aMessageThatComesBackAfterTheWindowIsFoundWhenItsTurnComes() {
+    void messageThatReturnsBeyondTheWindowIsFoundInItsTurn() {
         FifoDeliveryScheduler groups = new FifoDeliveryScheduler(
                 0, offset -> acked[(int) offset], new MemoryCharge(memory.of(LeaderMemoryBudget.Use.MESSAGE_GROUPS)));
         groups.block(50);

@@ -235,7 +235,7 @@ class LongBacklogsTest extends SubscriptionAlone {
     }
 
     @Test
-    void whatWaitsForAnAbsentConsumerGoesBeforeTheMemoryForItHoldsUpOthers() {
+    void messagesForAnAbsentConsumerAreDroppedBeforeTheirMemoryBlocksOthers() {
         subscription.close();
         memory = new LeaderMemoryBudget(300_000);
         subscription = subscription(false);
@@ -255,7 +255,7 @@ class LongBacklogsTest extends SubscriptionAlone {
     }
 
     @Test
-    void whatAConsumerWorksOnIsNotPassedOverThoughNobodyWantsItAnyMore() {
+    void inFlightMessageIsNotSkippedEvenIfNoFilterMatchesItAnyMore() {
         ReceiptHandle held = take("c", EVEN, 1).get(0);
         take("c", ODD, 1);
         subscription.reevaluate();

@@ -212,7 +212,7 @@ class CompactBatchPublisherTest {
     }
 
     @Test
-    void whatBreaksARuleIsRefusedWithItsCodeAndNothingIsStored() {
+    void invalidBatchIsRejectedWithItsCodeAndNothingIsStored() {
         byte[] corrupted = batch(1, 0, 1, "a");
         corrupted[corrupted.length - 1] ^= 1;
 

@@ -80,7 +80,7 @@ final class GroupsInBatchesTest {
     }
 
     @Test
-    void oneGroupOfAnotherQueueRefusesAllOfItsBatch() {
+    void messageGroupOfAnotherQueueRejectsTheWholeBatch() {
         String other = IntStream.range(0, 100)
                 .mapToObj(number -> "order-" + number)
                 .filter(group -> MessageGroupPartitioner.queueOf(BytesHash.ofTag(group), 2) == 0)
@@ -93,7 +93,7 @@ final class GroupsInBatchesTest {
     }
 
     @Test
-    void aRepetitionHearsWhatTheFirstHeardAlsoAfterGroupsHaveMovedAndARestart() {
+    void retryGetsTheOriginalResponseEvenAfterGroupsHaveMovedAndARestart() {
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
         assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         alter(TopicType.NORMAL, 4);

@@ -175,7 +175,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void oneBadMessageOfSeveralIsRefusedAlone() {
+    void onlyTheInvalidMessageOfSeveralIsRejected() {
         SendMessageResponse response = send(
                 toQueue("orders", 1),
                 toQueue("orders", 1).toBuilder().clearBody().build(),

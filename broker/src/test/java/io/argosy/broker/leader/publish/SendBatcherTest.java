@@ -127,7 +127,7 @@ final class SendBatcherTest {
     }
 
     @Test
-    void whatWaitsForAnEntryThatIsLostGoesBackToItsRouter() {
+    void sendsThatWaitForALostEntryReturnToTheirRouter() {
         begin(message("a"));
         Answer lost = begin(message("b").setBody(body(SendBatcher.ENTRY_BYTES - 1000)));
         leader.raft.refuseWith(new ProposeResult.Indeterminate(1));

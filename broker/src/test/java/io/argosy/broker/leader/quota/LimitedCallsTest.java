@@ -163,7 +163,7 @@ class LimitedCallsTest {
     }
 
     @Test
-    void whatWouldComeTooLateIsRefused() {
+    void requestThatWouldBeThrottledTooLongIsRejected() {
         quotas.learn(ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
                 .addUsers(User.newBuilder().setName("slow").setMessagesIn(1))
@@ -178,7 +178,7 @@ class LimitedCallsTest {
     }
 
     @Test
-    void whatFindsNoRoomToWaitIsRefusedWithTheQuotaAndOthersAreNotConcerned() {
+    void requestThatCannotBeQueuedIsRejectedWithItsQuotaAndOthersAreUnaffected() {
         List<Answer> answers = new ArrayList<>();
         for (int i = 0; i < 72; i++) {
             answers.add(call("SendMessage", "shop"));
@@ -243,7 +243,7 @@ class LimitedCallsTest {
     }
 
     @Test
-    void whatAUserHasWaitingIsBoundedButOneBatchMayAlwaysWait() {
+    void waitingRequestsOfAUserAreBoundedButOneBatchMayAlwaysWait() {
         UserQuota shop = quotas.of(() -> new AuthenticationResult("shop", "")).orElseThrow();
 
         assertThat(shop.mayWait(150, 100)).isTrue();

@@ -263,7 +263,7 @@ final class MemberSetsTest {
     }
 
     @Test
-    void oneIdIsAConflictOnlyWithTwoConnectionsToOneReplica() {
+    void duplicateIdIsAConflictOnlyWithTwoConnectionsToTheSameReplica() {
         watch(member("a", "t:*"));
         watch(member("a", "t:*").setConnection("second replica").setReplicaId(2).setAddress("a:2"));
         assertThat(conflicts()).isEmpty();

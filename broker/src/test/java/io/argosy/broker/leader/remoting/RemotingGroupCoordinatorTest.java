@@ -249,7 +249,7 @@ final class RemotingGroupCoordinatorTest {
     }
 
     @Test
-    void oneUserGetsAboutHalfOfTheMembersAndKeepsThoseThatItHas() throws Exception {
+    void userIsLimitedToAboutHalfOfTheMembersAndKeepsItsExistingOnes() throws Exception {
         String longId = "m".repeat(512 * 999); // It counts as 1,000 members.
         caller = new AuthenticationResult("greedy", "");
         int accepted = 0;

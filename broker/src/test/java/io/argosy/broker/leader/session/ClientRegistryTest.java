@@ -174,7 +174,7 @@ class ClientRegistryTest {
     }
 
     @Test
-    void whatAClientSaidAtItsEndIsKnownAfterItsConnectionEnded() {
+    void gracefulDisconnectIsRememberedAfterTheConnectionEnds() {
         clients.touch("c1", first);
         clients.gone("c1");
         clients.ended("c1", first);
@@ -187,7 +187,7 @@ class ClientRegistryTest {
     }
 
     @Test
-    void aClientThatWentToAnotherReplicaAndSaidGoodbyeThereDidSo() {
+    void gracefulDisconnectAtAnotherReplicaIsRecorded() {
         clients.touch("c1", first);
         clients.ended("c1", first);
         pass(20);
@@ -211,7 +211,7 @@ class ClientRegistryTest {
     }
 
     @Test
-    void whoeverComesBackOrIsHeardOfElsewhereIsAlive() {
+    void clientThatReconnectsOrIsSeenElsewhereIsAlive() {
         clients.touch("back", first);
         clients.touch("elsewhere", first);
         clients.ended("back", first);
@@ -227,7 +227,7 @@ class ClientRegistryTest {
 
     /** It talks to another replica since, which will tell. */
     @Test
-    void whatWasDecidedByAFollowerSaysNothingToANewLeader() {
+    void newLeaderIgnoresDecisionsThatItMadeAsAFollower() {
         clients.touch("c1", first);
         clients.ended("c1", first);
         pass(20);
@@ -240,7 +240,7 @@ class ClientRegistryTest {
 
     /** Streams from other replicas end when this one loses the lead, and their clients live on. */
     @Test
-    void whatEndedBeforeTheLeadBeganSaysNothing() {
+    void disconnectsBeforeTheLeadershipBeganAreIgnored() {
         clients.touch("c1", first);
         clients.ended("c1", first);
         pass(5);
@@ -338,7 +338,7 @@ class ClientRegistryTest {
      * wants.
      */
     @Test
-    void aLeaderThatForgotASilentClientHearsItsListWithTheNextSignOfLife() {
+    void leaderRelearnsTheListOfAnExpiredClientWithItsNextActivity() {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("c1", 1, "a = ");
         leader.hear(true);
@@ -374,7 +374,7 @@ class ClientRegistryTest {
 
     /** A filter that is not known may want anything: no message may be passed over. */
     @Test
-    void whoseListFindsNoRoomMayWantEverythingUntilThereIsRoom() {
+    void clientWhoseListDoesNotFitIntoMemoryMatchesEverythingUntilItFits() {
         Leader leader = new Leader(MEMORY_BYTES / 10);
         subscribe("small", 1, "a = ");
         subscribe("large", 200, "b = ");
@@ -474,7 +474,7 @@ class ClientRegistryTest {
     }
 
     @Test
-    void whatOnlyAskedForARouteIsNotListed() {
+    void clientThatOnlyQueriedARouteIsNotListed() {
         clients.touch("c1", first);
         assertThat(clients.list("", 10, "")).isEmpty();
 

@@ -180,7 +180,7 @@ final class QueueAssignmentCoordinatorTest {
     }
 
     @Test
-    void whatIsWrongWithARequestIsSaid() {
+    void invalidRequestIsRejectedWithItsReason() {
         assertThat(response(send(ByteString.copyFromUtf8("no protobuf")))
                         .getStatus()
                         .getCode())
@@ -197,7 +197,7 @@ final class QueueAssignmentCoordinatorTest {
     }
 
     @Test
-    void whoeverWaitsGoesToTheNextLeaderWhichGivesNothingAwayBeforeItKnowsAllReaders() {
+    void waitingMembersMoveToTheNextLeaderWhichAssignsNothingBeforeItKnowsAllReaders() {
         ask("a");
         LeaderUnderTest.Answer waiting = ask("a", 0, 1, 2, 3);
         terms.become(2, false);

@@ -158,7 +158,7 @@ final class QueueRebalancerTest {
     }
 
     @Test
-    void whatALeavingMemberReadMovesAtOnceAndWhatADeadOneReadWithinTenSeconds() {
+    void queuesOfALeavingMemberMoveImmediatelyAndThoseOfADeadMemberWithinTenSeconds() {
         Member stays = new Member("a");
         Member leaves = new Member("b");
         Member dies = new Member("c");
@@ -271,7 +271,7 @@ final class QueueRebalancerTest {
 
     /** They come, leave and die, and so do leaders: no queue is read twice, and in the end each is read. */
     @Test
-    void whateverHappensNoQueueHasTwoReaders() {
+    void noQueueEverHasTwoReaders() {
         for (int seed = 0; seed < 60; seed++) {
             random = new Random(seed);
             members.clear();

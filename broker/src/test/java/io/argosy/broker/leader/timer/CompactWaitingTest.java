@@ -207,7 +207,7 @@ class CompactWaitingTest {
     }
 
     @Test
-    void whatHasEndedBeforeTheRestOfItsBatchStaysAsItEnded() {
+    void messageThatEndedBeforeTheRestOfItsBatchKeepsItsOutcome() {
         long first = hold(0, 0, 0, 0, 0);
         assertThat(end(request(run(first + 1, 1, false), run(first + 3, 1, true))))
                 .isEmpty();

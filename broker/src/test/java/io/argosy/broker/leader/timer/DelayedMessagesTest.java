@@ -315,7 +315,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** Its producer gives a transaction up when it hears that there is none. */
     @Test
-    void aNewLeaderLooksAgainBeforeItSaysThatThereIsNoSuchTransaction() {
+    void newLeaderChecksAgainBeforeItReportsAnUnknownTransaction() {
         raise();
         RecallHandle id = RecallHandle.decode(half("a")).orElseThrow();
         List<LogEntry> log = leader.raft.entries();
@@ -785,7 +785,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** This leader was cut off, and looked past the time of a message that another one took meanwhile. */
     @Test
-    void whatASnapshotBroughtIsDeliveredWhenTheReplicaLeadsAgain(@TempDir Path snapshot) throws IOException {
+    void messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain(@TempDir Path snapshot) throws IOException {
         raise();
         handle("first", 60_000);
         LeaderUnderTest cutOff = leader;
@@ -865,7 +865,7 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void whatWaitsForADeletedTopicGoesWithIt() {
+    void pendingMessagesAreDeletedWithTheirTopic() {
         raise();
         handle("a", 1000);
         leader.commit(new DeleteTopic(1, "bills"));
@@ -905,7 +905,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** As on a leader that has taken a snapshot, or whose disk has damaged the entries. */
     @Test
-    void whatCannotBeReadComesLaterAndHoldsUpNothing() {
+    void unreadableMessageIsDeliveredLaterWithoutBlockingOthers() {
         raise();
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         handle("a", 100);

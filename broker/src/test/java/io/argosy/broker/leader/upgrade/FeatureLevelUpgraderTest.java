@@ -107,7 +107,7 @@ final class FeatureLevelUpgraderTest {
     }
 
     @Test
-    void oneThatIsOldOrSilentForAMomentStartsTheTimeAgain() {
+    void brieflyOldOrUnresponsiveReplicaRestartsTheWaitingPeriod() {
         for (Optional<Integer> gap : List.of(Optional.of(OLD), Optional.<Integer>empty())) {
             pass(Duration.ofMinutes(9));
             known.remove(3);
@@ -174,7 +174,7 @@ final class FeatureLevelUpgraderTest {
     }
 
     @Test
-    void oneThatHoldsTheLevelIsEnoughAndHoldsItOverARestart() throws IOException {
+    void singleReplicaCanHoldTheLevelAcrossARestart() throws IOException {
         hold.hold(OLD);
         pass(Duration.ofMinutes(11));
         assertThat(level.current()).isEqualTo(OLD);

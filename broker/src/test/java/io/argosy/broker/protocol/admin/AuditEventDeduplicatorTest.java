@@ -12,7 +12,7 @@ class AuditEventDeduplicatorTest {
     private final AuditEventDeduplicator recent = new AuditEventDeduplicator();
 
     @Test
-    void whatFailedMayBeTriedAgainUnderItsNoteForAMinute() {
+    void retriesOfAFailedChangeShareItsAuditEventForAMinute() {
         assertThat(recent.begin("anna", "promote 4", 0)).isEmpty();
         recent.allowReuse("anna", "promote 4", 7, 0);
         assertThat(recent.begin("anna", "promote 4", MINUTE)).hasValue(7);
@@ -22,7 +22,7 @@ class AuditEventDeduplicatorTest {
     }
 
     @Test
-    void whatWasDoneHasANoteOfItsOwnEachTime() {
+    void eachSuccessfulChangeGetsItsOwnAuditEvent() {
         recent.allowReuse("anna", "grant", 7, 0);
         assertThat(recent.begin("anna", "grant", 0)).hasValue(7);
 

@@ -58,7 +58,7 @@ class AuditEventFormatterTest {
 
     /** A new method is noted, unless it is added here: then it must change nothing. */
     @Test
-    void whateverIsNotKnownToReadIsNoted() {
+    void everyRequestThatIsNotKnownToBeReadOnlyIsAudited() {
         List<String> reading = new ArrayList<>();
         for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
             if (!calls.row(method).note().mayChange()) {
@@ -124,7 +124,7 @@ class AuditEventFormatterTest {
     }
 
     @Test
-    void usersAndRightsAreToldWithoutSecrets() {
+    void usersAndPermissionsAreFormattedWithoutSecrets() {
         ByteString secret = ByteString.copyFromUtf8("sealed-secret");
         ClusterSettings settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)

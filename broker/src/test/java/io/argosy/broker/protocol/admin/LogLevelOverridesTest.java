@@ -120,7 +120,7 @@ final class LogLevelOverridesTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefusedWithWhatDoes() {
+    void invalidValueIsRejectedWithTheValidValues() {
         assertThat(levels.set("debug", "lease", TEN_MINUTES))
                 .contains(
                         "there is no such component; use one of the components that have written log messages so far: broker, leader, leader.leases, raft, raft.node");

@@ -18,7 +18,7 @@ final class ReplicaStopReasonExchangeTest {
             new ReplicaStopReasonExchange(() -> Instant.ofEpochMilli(nowMillis.get()));
 
     @Test
-    void whatAReplicaSaidBeforeItStoppedIsKnownUntilItAnswersAgain() {
+    void stopReasonIsKeptUntilTheReplicaRespondsAgain() {
         StoppedReplica report = StoppedReplica.newBuilder()
                 .setReplicaId(3)
                 .setExitCode(65)
@@ -37,7 +37,7 @@ final class ReplicaStopReasonExchangeTest {
     }
 
     @Test
-    void theOthersAreToldAndTheStopGoesOnIfNobodyHears() {
+    void peersAreNotifiedAndTheStopContinuesIfNoneResponds() {
         List<StoppedReplica> told = new ArrayList<>();
 
         assertThatCode(() -> reports.announce(3, 65, "damaged")).doesNotThrowAnyException();

@@ -182,7 +182,7 @@ final class NameServerRegistrarTest {
     }
 
     @Test
-    void whoIsRemovedFromItsGroupIsNoLongerRegistered() throws Exception {
+    void replicaThatIsRemovedFromItsGroupIsUnregistered() throws Exception {
         NameServer server = nameServer(0);
         registrar(server.address());
         await().until(() -> server.table().groups().size() == 1);

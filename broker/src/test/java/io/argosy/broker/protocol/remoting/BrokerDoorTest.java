@@ -127,7 +127,7 @@ class BrokerDoorTest {
     }
 
     @Test
-    void aPullEndsBeforeWhatIsTooLargeAndTheNextOneGoesOnThere() throws Exception {
+    void pullEndsBeforeAMessageThatDoesNotFitAndTheNextPullContinuesThere() throws Exception {
         broker.has(MIB + 1);
         try (TestDoor.Client client = door.connect()) {
             RemotingFrame answer = client.ask(PULL, QUESTION, "");
@@ -178,7 +178,7 @@ class BrokerDoorTest {
     }
 
     @Test
-    void aClosedDoorSaysWhatItWaitsFor() throws Exception {
+    void handlerThatIsNotReadyReportsWhatItWaitsFor() throws Exception {
         door.closed = Optional.of("an upgrade is under way");
         try (TestDoor.Client client = door.connect()) {
             RemotingFrame refused = client.ask(ROUTE, Map.of("topic", "t"), "");
@@ -191,7 +191,7 @@ class BrokerDoorTest {
     }
 
     @Test
-    void oneLargeMessageComesAlone() throws Exception {
+    void largeMessageIsReturnedOnItsOwn() throws Exception {
         broker.has(16 * MIB);
         try (TestDoor.Client client = door.connect()) {
             RemotingFrame answer = client.ask(PULL, QUESTION, "");
@@ -202,7 +202,7 @@ class BrokerDoorTest {
     }
 
     @Test
-    void whatWasOpenedCountsUntilTheClientHasReadIt() throws Exception {
+    void decompressedBytesCountUntilTheClientHasReadThem() throws Exception {
         broker.has(16 * MIB);
         try (TestDoor.Client client = door.connect()) {
             client.send(PULL, QUESTION, "");

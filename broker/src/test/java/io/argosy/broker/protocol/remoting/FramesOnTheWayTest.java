@@ -221,7 +221,7 @@ class FramesOnTheWayTest {
 
     /** They would take the error for the promise of a retry, and commit their place behind the message. */
     @Test
-    void consumersInGoHearNoErrorWhenTheySendAMessageBack() throws Exception {
+    void goConsumersGetNoErrorWhenTheySendAMessageBack() throws Exception {
         Map<String, String> fields = Map.of("group", "g", "originTopic", "t", "offset", "0");
         RemotingFrame go = new RemotingFrame(
                 true,

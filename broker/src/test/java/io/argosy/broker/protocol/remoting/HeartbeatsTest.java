@@ -172,7 +172,7 @@ class HeartbeatsTest {
     }
 
     @Test
-    void whatAClientWantsCountsForItsGroupOnlyIfItHasTheRight() throws Exception {
+    void subscriptionAppliesToItsGroupOnlyIfTheClientHasPermission() throws Exception {
         try (TestDoor.Client client = door.connect()) {
             heartbeat(client, consumer("own", "t", "a = 1"));
             assertThat(door.clients.filters.find("own", "t").orElseThrow().text())
@@ -193,7 +193,7 @@ class HeartbeatsTest {
     }
 
     @Test
-    void aProducerIsAskedAboutTransactionsWhileThereIsRoomForTheQuestion() throws Exception {
+    void producerGetsTransactionChecksWhileThereIsCapacityForThem() throws Exception {
         RecoverOrphanedTransactionCommand question = RecoverOrphanedTransactionCommand.getDefaultInstance();
         try (TestDoor.Client client = door.connect()) {
             client.ask(HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"p\"}]}");

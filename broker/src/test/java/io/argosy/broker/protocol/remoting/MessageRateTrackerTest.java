@@ -33,7 +33,7 @@ class MessageRateTrackerTest {
     }
 
     @Test
-    void aCountThatGoesBackBeginsAgain() {
+    void decreasingCountRestartsTheMeasurement() {
         rates.sample("t", 1000, 0);
 
         MessageRateTracker.CounterHistory count = rates.sample("t", 5, MINUTE);
@@ -43,7 +43,7 @@ class MessageRateTrackerTest {
     }
 
     @Test
-    void whatWasNotAskedForForTheLongestTimeIsForgotten() {
+    void leastRecentlyQueriedRateIsEvicted() {
         rates.sample("kept", 0, 0);
         rates.sample("forgotten", 0, 0);
         rates.sample("kept", 0, 0);

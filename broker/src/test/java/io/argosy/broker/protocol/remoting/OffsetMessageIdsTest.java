@@ -163,7 +163,7 @@ class OffsetMessageIdsTest {
     }
 
     @Test
-    void aPlaceComesBackFromItsNumber() {
+    void positionIsDecodedFromItsNumber() {
         for (MessageQueuePosition place : new MessageQueuePosition[] {
             new MessageQueuePosition(false, 0, 0),
             new MessageQueuePosition(true, 65_535, (1L << 46) - 1),

@@ -47,7 +47,7 @@ class RemotingMessageCodecTest {
     }
 
     @Test
-    void whatHasNoFieldComesBackToClassicClients() throws IOException {
+    void valuesWithoutAProtobufFieldAreReturnedToRemotingClients() throws IOException {
         Message message = store("PGROUP", "p", "odd", "a\tb");
 
         Map<String, String> read =

@@ -320,7 +320,7 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void receivesOfAConsumerThatSaidGoodbyeEnd() throws Exception {
+    void pendingReceivesEndWhenTheirConsumerDisconnectsGracefully() throws Exception {
         group.elect(2);
         group.replica(2).mood(ToyReplica.Mood.STALL);
         ToyClient client = clientOf(1);
@@ -399,7 +399,7 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void leaderThatComesBackUnderItsOldAddressIsUsedAgain() throws Exception {
+    void leaderThatRestartsAtItsOldAddressIsUsedAgain() throws Exception {
         group.elect(2);
         ToyClient client = clientOf(1);
         client.blocking().sendMessage(ToyClient.send("m1"));

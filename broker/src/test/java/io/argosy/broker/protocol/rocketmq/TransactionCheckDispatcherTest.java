@@ -84,7 +84,7 @@ class TransactionCheckDispatcherTest {
     }
 
     @Test
-    void whatNobodyTakesDoesNotCountAsAsked() {
+    void checkThatNoProducerAcceptsDoesNotCountAsSent() {
         producer("stuck", "bills", 0);
 
         questions.deliver(List.of(question(1, "bills")), rounds::add);

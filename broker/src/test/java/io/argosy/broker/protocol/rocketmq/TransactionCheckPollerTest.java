@@ -86,7 +86,7 @@ class TransactionCheckPollerTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     @Execution(ExecutionMode.CONCURRENT)
-    void aProducerGetsAllQuestionsWhereverItIsConnected(int replica) throws Exception {
+    void producerGetsAllStatusChecksOnAnyReplica(int replica) throws Exception {
         ToyGroup group = new ToyGroup(RelayLimits.DEFAULT);
         ToyClient client = new ToyClient(group.replica(replica).plane.port(), "producer");
         try {

@@ -25,7 +25,7 @@ class ProducerIdOwnershipTest {
     }
 
     @Test
-    void withoutAnAccessKeyNobodyIsToldApart() {
+    void clientsWithoutAccessKeysAreNotDistinguished() {
         assertThat(owners.claim(7, "")).isFalse();
         assertThat(owners.isOfAnother(7, "shop")).isFalse();
 
@@ -34,7 +34,7 @@ class ProducerIdOwnershipTest {
     }
 
     @Test
-    void itIsForgottenWhenTheLogHasForgottenIt() {
+    void ownerIsForgottenWhenTheLogHasForgottenTheProducer() {
         owners.claim(7, "shop");
         owners.claim(7, "shop");
         owners.release(7);

@@ -145,7 +145,7 @@ class ConsumerGroupTableTest {
     }
 
     @Test
-    void millionsOfMessagesAfterOneThatIsMissingLieInTheStoreUntilItIsAcknowledged() {
+    void millionsOfAcksAfterAGapStayInTheStoreUntilTheGapIsAcknowledged() {
         MapStore store = new MapStore();
         ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(0, 3_000_000));
         for (int first = 1; first < 3_000_000; first += 100_000) {
@@ -174,7 +174,7 @@ class ConsumerGroupTableTest {
 
     /** Who was handed a message and did not acknowledge it in time has not read it. */
     @Test
-    void whatNobodyFinishedCountsAsUnreadOnceTheGroupPassesIt() {
+    void unfinishedMessagesCountAsUnreadOnceTheGroupSkipsThem() {
         MapStore store = new MapStore();
         ConsumerGroupTable applied = progressOf(store, topicId -> true, readable(20, 20));
         apply(

@@ -55,7 +55,7 @@ class QueueProgressTest {
     }
 
     @Test
-    void whatWasAcknowledgedIsNeverLeasedAgain() {
+    void acknowledgedMessageIsNeverLeasedAgain() {
         QueueProgress progress = new QueueProgress();
         progress.open(0);
         progress.ack(5, 6);

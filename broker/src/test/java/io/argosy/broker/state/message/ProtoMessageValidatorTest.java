@@ -72,7 +72,7 @@ class ProtoMessageValidatorTest {
     }
 
     @Test
-    void aTruncatedMessageIsRefusedWhereverItEnds() {
+    void messageTruncatedAtAnyPositionIsRejected() {
         byte[] bytes = MESSAGE.toByteArray();
         for (int length = 0; length < bytes.length; length++) {
             ByteBuffer start = ByteBuffer.wrap(bytes, 0, length);

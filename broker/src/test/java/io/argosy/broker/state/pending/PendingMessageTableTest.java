@@ -194,7 +194,7 @@ class PendingMessageTableTest {
     }
 
     @Test
-    void whoAsksForBytesWhileTheirEntryIsTrimmedGetsThemFromTheState() {
+    void bytesAreReadFromTheStateWhileTheirEntryIsTrimmed() {
         long ticket = hold("a", HALF);
         PendingMessage inLog = leader.waiting.find(ticket).orElseThrow();
         PendingMessage whole = whole(leader, ticket);

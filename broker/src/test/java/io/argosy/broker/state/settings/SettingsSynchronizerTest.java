@@ -186,7 +186,7 @@ class SettingsSynchronizerTest {
     }
 
     @Test
-    void whatATopicWasCreatedWithWinsOverDefaultsAndLosesToEveryChange() {
+    void creationSettingsOfATopicOverrideDefaultsButNotLaterChanges() {
         Duration hour = Duration.ofHours(1);
         long revision = one.settings.revision();
         one.apply(
@@ -273,7 +273,7 @@ class SettingsSynchronizerTest {
 
     /** Older replicas stop at a row with a time. */
     @Test
-    void whatWasSetBelowTheFeatureLevelHasNoTimeAndGoesOnlyWhereNothingIs() {
+    void settingsFromBelowTheFeatureLevelHaveNoTimestampAndOverwriteNothing() {
         one.keepFor(9, 0);
         one.attempts("g", 3, 0);
         other.attempts("g", 4, 0);

@@ -87,7 +87,7 @@ class BrokerStateMachineTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void aReplicaWhoseDiskIsFullNowAndThenEndsLikeOneThatHasRoom(long seed) {
+    void replicaWithAnIntermittentlyFullDiskReachesTheSameState(long seed) {
         List<LogEntry> log = randomLog(new Random(seed), 500);
         Replica steady = Replica.on(new InMemoryStateStore());
         steady.machine.apply(log);
@@ -119,7 +119,7 @@ class BrokerStateMachineTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     @Tag("R56")
-    void aReplicaThatIsKilledAgainAndAgainEndsLikeOneThatIsNot(long seed) {
+    void repeatedlyKilledReplicaReachesTheSameState(long seed) {
         List<LogEntry> log = randomLog(new Random(seed), 2000);
         Replica steady = Replica.on(new InMemoryStateStore());
         steady.machine.apply(log);

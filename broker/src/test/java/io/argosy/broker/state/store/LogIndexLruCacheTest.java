@@ -9,7 +9,7 @@ class LogIndexLruCacheTest {
     private final LogIndexLruCache<String> recent = new LogIndexLruCache<>(10, String::length);
 
     @Test
-    void whatWasNotUsedForLongestGoesFirst() {
+    void leastRecentlyUsedEntryIsEvictedFirst() {
         recent.put(1, "12345");
         recent.put(2, "12345");
         assertThat(recent.get(1)).contains("12345");
@@ -21,7 +21,7 @@ class LogIndexLruCacheTest {
     }
 
     @Test
-    void whatIsLargerThanAllOfItIsNotKept() {
+    void entryLargerThanTheCacheIsNotCached() {
         recent.put(1, "12345");
         recent.put(2, "12345678901");
 

@@ -137,7 +137,7 @@ final class StateCorruptionPolicyTest {
     }
 
     @Test
-    void whateverIsFlippedInWhateverFileTheStateIsWholeOrBeginsAnew() throws IOException {
+    void afterABitFlipInAnyFileTheStateIsIntactOrRebuilt() throws IOException {
         Path whole = written("whole");
         Map<String, Integer> begunAnew = new TreeMap<>();
         int run = 0;
@@ -235,7 +235,7 @@ final class StateCorruptionPolicyTest {
     }
 
     @Test
-    void stateThatNobodyCanMakeAnewIsRefusedAndLeftAsItIs() throws IOException {
+    void stateThatCannotBeRebuiltIsRejectedAndLeftUnchanged() throws IOException {
         Path state = written("alone");
         Files.writeString(state.resolve("CURRENT"), "MANIFEST-999999\n");
         StateCorruptionPolicy alone = new StateCorruptionPolicy(() -> false, () -> now, reported::add);

@@ -145,7 +145,7 @@ class TopicTableTest {
 
     /** In one run, whose rows are written together. */
     @Test
-    void whatIsCreatedAlteredAndDeletedAtOnceLeavesTheLastWord() {
+    void lastChangeWinsWhenATopicIsCreatedAlteredAndDeletedTogether() {
         TopicSettings refuse = retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty());
         leader.machine.apply(Stream.of(
                         new CreateTopic(1, "a", 1, HOUR),

@@ -64,7 +64,7 @@ final class GrpcCallTest {
     }
 
     @Test
-    void anEndInsideOfAMethodIsToldAfterIt() {
+    void closeDuringAMethodCallIsReportedAfterThatCall() {
         world.network.faults(new Faults(1, 0, 0, 0, 0, 0, 0));
 
         call().sendOnce(HELLO);
@@ -75,7 +75,7 @@ final class GrpcCallTest {
     }
 
     @Test
-    void whatGrpcThrowsIsTheEnd() {
+    void exceptionFromGrpcEndsTheCall() {
         GrpcCall<TelemetryCommand, TelemetryCommand> call = call();
         call.start(1);
         world.network.faults(new Faults(0, 1, 0, 0, 0, 0, 0));

@@ -60,7 +60,7 @@ final class ProduceStreamsTest {
     }
 
     @Test
-    void aClosedClientFailsWhatIsUnderWayAndWhatComes() {
+    void closedClientFailsInFlightAndLaterSends() {
         world.group.hosts().get(0).freeze();
         streams.send(List.of(parcel(0, () -> batch(0))));
         world.time.pass(Duration.ofMillis(100));

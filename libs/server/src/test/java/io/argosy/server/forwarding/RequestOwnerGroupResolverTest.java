@@ -132,7 +132,7 @@ final class RequestOwnerGroupResolverTest {
     }
 
     @Test
-    void whatNamesNoGroupGoesToOneThatHasTheTopicAndAnswers() {
+    void requestWithoutABrokerGroupGoesToAResponsiveGroupThatHasTheTopic() {
         assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receive(""))).hasValue("g3");
         assertThat(group(
                         ClientRpcMethod.RECALL_MESSAGE,

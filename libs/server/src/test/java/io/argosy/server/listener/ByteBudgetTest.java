@@ -31,7 +31,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void whatIsLargerThanAllOfItComesAlone() {
+    void requestLargerThanTheBudgetIsAdmittedOnItsOwn() {
         ByteBudget budget = new ByteBudget(1000, 10);
 
         assertThat(budget.take(5000)).isTrue();
@@ -42,7 +42,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void whoWaitsGetsRoomInOrderAndSmallOnesPassThoseThatDoNotFit() {
+    void waitersAreAdmittedInOrderAndSmallRequestsOvertakeThoseThatDoNotFit() {
         ByteBudget budget = new ByteBudget(1000, 10);
         List<String> admitted = new ArrayList<>();
         budget.forceTake(1000);

@@ -158,7 +158,7 @@ final class ClientTlsTest {
     }
 
     @Test
-    void certificateOfTheAuthorityStandsForItsUser() throws Exception {
+    void certificateSignedByTheCaIdentifiesItsUser() throws Exception {
         CertificateAuthority.IssuedCertificate shop = authority.forUser("shop", now, YEAR, RANDOM);
         CertificateAuthority.IssuedCertificate stranger =
                 CertificateAuthority.create(now, YEAR, RANDOM).forUser("shop", now, YEAR, RANDOM);

@@ -77,7 +77,7 @@ final class MetricsAndHealthServerTest {
     }
 
     @Test
-    void aNoteIsToldAndKeepsNobodyFromBeingReady() throws Exception {
+    void noteIsReportedWithoutAffectingReadiness() throws Exception {
         readiness.note("name servers", () -> Optional.of("one refuses this replica"));
 
         HttpResponse<String> starting = get("/readyz");
@@ -104,7 +104,7 @@ final class MetricsAndHealthServerTest {
 
     /** Those that say nothing, and those that stop in the middle of their question, which take a thread each. */
     @Test
-    void strangersAreFewAndKeepNobodyWaiting() throws Exception {
+    void unauthenticatedConnectionsAreLimitedAndBlockNoRequest() throws Exception {
         List<Socket> strangers = new ArrayList<>();
         try {
             for (int i = 0; i < 20; i++) {

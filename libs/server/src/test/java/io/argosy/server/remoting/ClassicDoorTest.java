@@ -210,7 +210,7 @@ class ClassicDoorTest {
     }
 
     @Test
-    void whatIsNoFrameEndsTheConnection() throws Exception {
+    void malformedFrameClosesTheConnection() throws Exception {
         try (Socket socket = connect()) {
             socket.getOutputStream().write(new byte[] {0, 0, 0, 9, 0, 0, 0, 5, 'x', 'y', 'z', 'x', 'y'});
 
@@ -220,7 +220,7 @@ class ClassicDoorTest {
 
     @Test
     @SuppressWarnings("NullAway") // Nothing is sent.
-    void whatOutlivesARequestHasNoneOfItsContent() {
+    void objectsThatOutliveARequestRetainNoneOfItsContent() {
         Map<String, String> fields = Map.of(
                 "nsd",
                 "true",

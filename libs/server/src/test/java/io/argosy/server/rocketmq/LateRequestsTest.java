@@ -65,7 +65,7 @@ final class LateRequestsTest {
     }
 
     @Test
-    void requestThatComesAfterTheEndOfItsCallEndsNoOtherCall() throws Exception {
+    void requestThatArrivesAfterItsCallEndedEndsNoOtherCall() throws Exception {
         int late = client.beginThatEndsBeforeItsRequest();
 
         client.data(late, Connection.END_OF_STREAM, message(0));

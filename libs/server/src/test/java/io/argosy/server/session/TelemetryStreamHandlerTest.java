@@ -274,7 +274,7 @@ final class TelemetryStreamHandlerTest {
 
     /** It waits for its settings only once it knows the routes of all topics. */
     @Test
-    void nodeWithSeveralTopicsIsToldItsSettingsAgain() {
+    void nodeClientWithSeveralTopicsGetsItsSettingsAgain() {
         Settings several = CONSUMER.toBuilder()
                 .setSubscription(CONSUMER.getSubscription().toBuilder()
                         .addSubscriptions(subscription("a"))
@@ -551,7 +551,7 @@ final class TelemetryStreamHandlerTest {
 
     /** Clients that make calls hear why from those. */
     @Test
-    void whoMayNotBeWhatItSaysGetsSettingsAndNoCommands() {
+    void unauthorizedClientGetsSettingsButNoCommands() {
         gate.refused.add("shop");
         Conversation producer = of("shop").say(PRODUCER);
         Conversation python = new Conversation(channel, "p1", "shop", "PYTHON").say(CONSUMER);
@@ -605,7 +605,7 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void streamOpenedAfterAGoodbyeEndsOnceItWasAnswered() {
+    void streamOpenedAfterAGracefulDisconnectEndsAfterItsResponse() {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "c1");
         streams.gone(ClientHeaders.of(headers));

@@ -79,7 +79,7 @@ class AccessTableTest {
     }
 
     @Test
-    void aRightIsOneWordForAShell() {
+    void permissionIsASingleShellWord() {
         assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders").toArguments())
                 .isEqualTo("publish topic:orders");
         assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders|eu")
@@ -133,7 +133,7 @@ class AccessTableTest {
     }
 
     @Test
-    void whatNoUserSignedHasNoUserAndSaysWhy() {
+    void invalidSignatureIdentifiesNoUserAndReportsWhy() {
         assertThat(table.identify("", "")).isEqualTo(AuthenticationResult.NONE);
         assertThat(table.identify(header("", SIGNATURE), SIGNED)).isEqualTo(AuthenticationResult.NONE);
         for (String wrong : new String[] {
@@ -174,7 +174,7 @@ class AccessTableTest {
     }
 
     @Test
-    void aCertificateThatWasCalledBackStandsForNobodyAndTheKeyStaysGood() {
+    void revokedCertificateIdentifiesNoUserAndTheAccessKeyStaysValid() {
         ClusterSettings.Builder since = settings.toBuilder();
         since.getUsersBuilder(0).setCertificatesSinceMillis(5000);
         AccessTable later = AccessTable.of(since.build(), CLUSTER);
@@ -265,7 +265,7 @@ class AccessTableTest {
     }
 
     @Test
-    void whatOperatorsMayIsNoPartOfWhatClientsMay() {
+    void adminPermissionsAreSeparateFromClientPermissions() {
         AccessTable operators = AccessTable.ofPermissions(settings.toBuilder()
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_MANAGE, "topic:stock"))
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_MANAGE, "group:a-*"))

@@ -86,7 +86,7 @@ class CompactBatchTest {
     }
 
     @Test
-    void whatWasPutInComesOut() {
+    void batchRoundTrips() {
         CompactBatch batch = sound(mixed()).batch();
 
         assertThat(batch.count()).isEqualTo(3);
@@ -359,7 +359,7 @@ class CompactBatchTest {
     @EnumSource(
             value = BodyCompressionCodec.class,
             names = {"LZ4", "ZSTD"})
-    void whateverCompressedBodiesHoldOpeningThemTakesNoMoreThanWasSaid(BodyCompressionCodec codec) {
+    void decompressionNeverExceedsTheDeclaredSize(BodyCompressionCodec codec) {
         ByteBuffer whole = repetitive(codec);
         int bodiesAt = whole.remaining() - 40;
         for (int at = bodiesAt; at < whole.remaining(); at++) {

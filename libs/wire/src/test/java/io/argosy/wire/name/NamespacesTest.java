@@ -10,7 +10,7 @@ class NamespacesTest {
     private final Namespaces namespaces = Namespaces.of(List.of("shop"));
 
     @Test
-    void aNameGetsItsNamespaceOnceAsClassicClientsWriteIt() {
+    void nameGetsItsNamespacePrefixOnceInTheFormatOfRemotingClients() {
         assertThat(namespaces.full("shop", "orders")).isEqualTo("shop%orders");
         assertThat(namespaces.full("shop", "shop%orders")).isEqualTo("shop%orders");
         assertThat(namespaces.full("shop", "%DLQ%billing")).isEqualTo("%DLQ%shop%billing");

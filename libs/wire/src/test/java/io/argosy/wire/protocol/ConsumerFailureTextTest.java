@@ -39,7 +39,7 @@ class ConsumerFailureTextTest {
     }
 
     @Test
-    void whateverAClientSendsFitsIntoAProperty() throws IOException {
+    void anyFailureTextFitsIntoAProperty() throws IOException {
         assertThat(arrived("")).isEmpty();
         assertThat(arrived("two\r\nlines \u0001\u001b[31m\u0085")).isEqualTo("two lines  [31m");
         for (String piece : new String[] {"x", "\u8ba2", "\ud83d\ude00", "a\n"}) {

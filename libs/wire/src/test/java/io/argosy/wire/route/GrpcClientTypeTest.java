@@ -186,7 +186,7 @@ final class GrpcClientTypeTest {
 
     @ParameterizedTest
     @EnumSource(GrpcClientType.class)
-    void oneReplicaIsOneBrokerWithItsAddress(GrpcClientType caller) {
+    void singleReplicaIsOneBrokerWithItsAddress(GrpcClientType caller) {
         assertThat(targets(brokers(List.of("a.test"), caller))).containsExactly("dns:a.test:80");
         assertThat(brokers(List.of("localhost"), caller).get(0).getEndpoints().getScheme())
                 .isEqualTo(AddressScheme.IPv4);

@@ -45,7 +45,7 @@ final class TextFileDecoderTest {
 
     @ParameterizedTest
     @CsvSource({"UTF-8,false", "UTF-8,true", "UTF-16LE,true", "UTF-16LE,false", "UTF-16BE,true", "UTF-16BE,false"})
-    void aFileHoldsWhatPeopleSeeInIt(Charset charset, boolean marked) throws Exception {
+    void decodedFileContainsOnlyItsVisibleText(Charset charset, boolean marked) throws Exception {
         SecureRandom random = new SecureRandom();
         Duration day = Duration.ofDays(1);
         CertificateAuthority.IssuedCertificate issued = CertificateAuthority.create(Instant.now(), day, random)

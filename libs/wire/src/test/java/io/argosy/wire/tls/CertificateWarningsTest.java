@@ -53,7 +53,7 @@ final class CertificateWarningsTest {
     }
 
     @Test
-    void certificateWithTheRightNamesOfTheRightAuthorityIsFine() throws Exception {
+    void certificateWithMatchingNamesAndCaCausesNoWarning() throws Exception {
         PemFiles own = signedBy(authority);
 
         assertThat(forPeers(own).warnings(List.of("broker-1", "127.0.0.1"), List.of()))
@@ -78,7 +78,7 @@ final class CertificateWarningsTest {
     }
 
     @Test
-    void certificateOfAnotherAuthorityIsSaidOnce() throws Exception {
+    void certificateOfAnotherCaIsReportedOnce() throws Exception {
         PemFiles own = signedBy(CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM));
 
         assertThat(forPeers(own).warnings(List.of("broker-1", "broker-2"), List.of()))
@@ -89,7 +89,7 @@ final class CertificateWarningsTest {
 
     /** Servers call each other with the same certificate. */
     @Test
-    void certificateThatIsGoodForClientsAloneIsSaid() throws Exception {
+    void clientOnlyCertificateIsReported() throws Exception {
         PemFiles own = write(authority.forUser("broker-1", Instant.now(), YEAR, RANDOM));
 
         assertThat(forPeers(own).warnings(List.of(), List.of())).hasSize(1);

@@ -124,7 +124,7 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void whatEveryUserMayManageIsNotedOnce() {
+    void resourcesThatEveryUserMayManageAreNotedOnce() {
         DescribeReplicaResponse.Builder first = answer(1, "LEADER").addManagedByAll("topic:*");
         DescribeReplicaResponse.Builder second = answer(2, "FOLLOWER").addManagedByAll("topic:*");
 
@@ -350,7 +350,7 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void aDeadReplicaIsOneLineThatSaysWhatTheNextOneWouldCost() {
+    void deadReplicaIsOneLineThatStatesTheEffectOfAnotherFailure() {
         DescribeReplicaResponse.Builder leader = answer(1, "LEADER")
                 .addPeers(PeerProgress.newBuilder()
                         .setReplicaId(3)
@@ -438,7 +438,7 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void oneOrTwoVotersAreNotedAndNoProblem() {
+    void fewerThanThreeVotersIsANoteAndNotAProblem() {
         List<List<String>> notes = new ArrayList<>();
         for (int voters = 1; voters <= 3; voters++) {
             DescribeReplicaResponse.Builder leader = answer(1, "LEADER");
@@ -517,7 +517,7 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void thoseThatLostTheirDataDoNotComeBackByAStart() {
+    void restartIsNotSuggestedForReplicasThatLostTheirData() {
         List<DescribeReplicaResponse> answers = new ArrayList<>();
         answers.add(answer(1, "FOLLOWER").setLeaderId(0).build());
         for (int id = 2; id <= 3; id++) {

@@ -92,7 +92,7 @@ final class RefusedChangesTest {
     }
 
     @Test
-    void everyForbiddenStepSaysWhatStandsInTheWayAndWhatToDoNext() throws IOException {
+    void everyRejectedChangeStatesTheObstacleAndTheNextStep() throws IOException {
         int leader = awaitLeader();
         int second = leader % 3 + 1;
         int third = second % 3 + 1;

@@ -461,7 +461,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void aGroupIsDeletedOnceItsConsumersAreGoneAndBeginsAnew() {
+    void groupIsDeletedOnceItsConsumersAreGoneAndThenStartsFromScratch() {
         try (Producer producer = client.producer().build()) {
             producer.send(Message.of("news", new byte[] {0}));
             producer.send(Message.of("news", new byte[] {1}));

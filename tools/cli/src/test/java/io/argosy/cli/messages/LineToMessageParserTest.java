@@ -84,7 +84,7 @@ final class LineToMessageParserTest {
     }
 
     @Test
-    void whatConsumePrintedIsTheSameMessageAgain() {
+    void outputOfConsumeParsesToTheSameMessage() {
         Message message = read("json", """
                 {"kind":"Message","topic":"a","tag":"new","messageGroup":"truck-7","keys":["k1","k2"],\
                 "properties":{"country":"DE"},"body":"grün"}""");

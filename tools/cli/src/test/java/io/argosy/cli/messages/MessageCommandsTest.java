@@ -188,7 +188,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void theLifeOfAMessageIsTold() {
+    void messageHistoryIsShown() {
         assertThat(run("produce", "visits", "-m", "x", "--key", "visit-1").code())
                 .isZero();
         assertThat(run("consume", "visits", "-g", "readers", "-n", "1").code()).isZero();
@@ -325,7 +325,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void topicThatIsThereAlreadyIsAnErrorUnlessSomebodySaysThatItMayBe() {
+    void existingTopicIsAnErrorWithoutIfNotExists() {
         assertThat(run("topic", "create", "twice", "--queues", "3").code()).isZero();
         assertThat(run("topic", "create", "twice").code()).isEqualTo(CliExitCodes.REFUSED);
 

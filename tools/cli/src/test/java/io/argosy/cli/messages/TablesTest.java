@@ -170,7 +170,7 @@ final class TablesTest {
     }
 
     @Test
-    void whatIsNoJsonIsRefusedWithItsPlaceOrWhatHelps() throws IOException {
+    void invalidJsonIsRejectedWithItsPositionOrAHint() throws IOException {
         List<String> read = read("json", 0, "[\n{\"body\":\"a\",}\n[{\"body\":\"a\"}]");
 
         assertThat(read.get(1)).isEqualTo("2: the line is not valid JSON at column 13");

@@ -83,7 +83,7 @@ final class WhatBecameOfItTest {
     }
 
     @Test
-    void aGroupThatHadItBeforeIsNotSaidToHaveYetToReadIt() {
+    void groupThatAlreadyReceivedTheMessageIsNotShownAsUnread() {
         MessageDeliveryOutcome sentBack = only(life("DEAD_LETTER", "UNREAD").addEvents(step("billing", "SENT_BACK")));
         MessageDeliveryOutcome wentBack =
                 only(life("UNREAD").addEvents(step("billing", "ACKNOWLEDGED")).addEvents(step("billing", "WENT_BACK")));
@@ -96,7 +96,7 @@ final class WhatBecameOfItTest {
     }
 
     @Test
-    void whatFailedIsSaidWithTheException() {
+    void failureIsShownWithItsException() {
         Message letter = Message.newBuilder()
                 .putUserProperties("DLQ_FAILURE", "no weight")
                 .build();

@@ -25,7 +25,7 @@ final class TerminalScreenTest {
 
     /** Else the terminal would scroll, and its first lines say most. */
     @Test
-    void whatHasNoRoomIsCounted() {
+    void linesThatDoNotFitAreCounted() {
         assertThat(shown(4, "1\n2\n3\n4\n5\n").lines()).containsExactly("<top>1", "2", "... and 3 more lines", "<end>");
     }
 

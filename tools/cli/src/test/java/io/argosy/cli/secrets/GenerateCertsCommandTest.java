@@ -34,7 +34,7 @@ final class GenerateCertsCommandTest {
     }
 
     @Test
-    void oneAuthoritySignsForAllServersAndUsersAndStaysWhenTheyAreMadeAgain() throws Exception {
+    void singleCaSignsAllCertificatesAndIsKeptWhenTheyAreRegenerated() throws Exception {
         String out = "--out=" + folder;
 
         assertThat(run(CliExitCodes.OK, "tls", "init", "--hosts=a,10.0.0.7", out))
@@ -53,7 +53,7 @@ final class GenerateCertsCommandTest {
     }
 
     @Test
-    void whatCannotBeMadeIsSaid() {
+    void failureToGenerateIsExplained() {
         String out = "--out=" + folder;
 
         assertThat(run(CliExitCodes.USAGE, "tls", "client", "shop", out))

@@ -136,7 +136,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void aMessageThatIsPutBackComesAgainWithItsNextAttempt() {
+    void releasedMessageIsRedeliveredWithItsNextAttempt() {
         try (Producer producer = client.producer().build()) {
             producer.send(Message.of("again", "x".getBytes(UTF_8)));
         }
@@ -271,7 +271,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void whatIsMissingIsToldWithTheNextStep() {
+    void missingResourceIsReportedWithTheNextStep() {
         for (List<String> args : List.of(
                 List.of("topic", "describe", "nope"),
                 List.of("topic", "delete", "nope"),

@@ -177,7 +177,7 @@ final class DoctorTest {
     }
 
     @Test
-    void aBrokerThatRunsIsJudgedByItsOwnLimitsAndItsContainer() throws IOException {
+    void runningBrokerIsCheckedAgainstItsOwnLimitsAndItsContainer() throws IOException {
         tell(
                 "proc/77/cmdline",
                 String.join(

@@ -106,7 +106,7 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void aUserSeesWhatItMayDescribeAndReadsWhatItMaySubscribeTo() throws IOException {
+    void userSeesAndReadsOnlyWhatItMayDescribeAndSubscribeTo() throws IOException {
         keep("clerk", done("root", "user", "create", "clerk", "-o", "json"));
         for (String topic : List.of("clerk-a", "clerk-b")) {
             done("root", "topic", "create", topic);
@@ -176,7 +176,7 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void whatAConsumerSaidNeedsTheRightsToItsTopicAndItsGroup() throws IOException {
+    void consumerFailureTextRequiresPermissionsOnItsTopicAndGroup() throws IOException {
         done("root", "topic", "create", "loans");
         done("root", "group", "create", "lenders", "--delays", "1h");
         List<String> ids = new ArrayList<>();
@@ -252,7 +252,7 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void whatOperatorsChangeIsNotedWithTheirNameAndWithoutSecrets() throws IOException {
+    void changesAreAuditedWithTheOperatorsNameAndWithoutSecrets() throws IOException {
         Run created = done("root", "user", "create", "noted", "-o", "json");
         keep("noted", created);
         done("root", "topic", "create", "noted");
@@ -276,7 +276,7 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void whoReadsIsRefusedOrFailsToLogInIsNoted() throws IOException {
+    void readsRejectionsAndFailedLoginsAreAudited() throws IOException {
         keep("reader", done("root", "user", "create", "reader", "-o", "json"));
         done("root", "topic", "create", "letters");
         cluster.run("produce", "letters", "-m", "a secret text");
@@ -341,7 +341,7 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void whatIsForSuperusersSaysWhoCanDoIt() throws IOException {
+    void superuserOnlyCommandSaysWhoMayRunIt() throws IOException {
         keep("plain", done("root", "user", "create", "plain", "-o", "json"));
 
         for (String[] words : new String[][] {

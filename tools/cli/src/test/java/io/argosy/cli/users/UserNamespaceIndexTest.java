@@ -22,7 +22,7 @@ final class UserNamespaceIndexTest {
     }
 
     @Test
-    void rightsInNamespacesOfOthersAreToldFromOwnOnes() {
+    void permissionsInOtherNamespacesAreDistinguishedFromOwnOnes() {
         assertThat(has("anna", "group:teama%billing")).isTrue();
         assertThat(has("anna", "topic:teamb%orders")).isFalse();
         assertThat(has("anna", "topic:orders")).isFalse();

@@ -288,7 +288,7 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void aGroupIsNotSaidToKeepUpAboveAnotherTrouble() {
+    void groupIsNotReportedAsKeepingUpAboveAnotherIssue() {
         row.put("lag", 0).put("lagSeconds", 0);
         DeadLetterTotals letters = new DeadLetterTotals("g", List.of("g1"), 60, OptionalLong.of(60), 0, false);
         HealthIssue lost = new HealthIssue(HealthIssueKind.LOST_UNREAD, "g", "lost");

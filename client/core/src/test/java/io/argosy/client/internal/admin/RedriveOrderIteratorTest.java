@@ -37,7 +37,7 @@ class RedriveOrderIteratorTest {
     }
 
     @Test
-    void thoseThatWereThereAtTheBeginningGoInTheOrderOfTheirOrigin() {
+    void deadLettersThatExistedAtTheStartAreRedrivenInTheirOriginalOrder() {
         RedriveOrderIterator left = new RedriveOrderIterator(new Letters(), 100);
 
         assertThat(left.isUnknown()).isFalse();

@@ -16,7 +16,7 @@ final class SettingsRequestBuilderTest {
     private static final long BEHIND_MILLIS = 10;
 
     @Test
-    void aPlaceThatMissedAChangeOfATopicGetsItWithTheNextOneWhateverTheClockSays() {
+    void brokerGroupThatMissedATopicChangeGetsItWithTheNextChangeRegardlessOfTheClock() {
         TopicInfo old = TopicInfo.newBuilder()
                 .setRetentionMillis(1)
                 .setChangedMillis(100)
