@@ -8,7 +8,8 @@ import java.util.Optional;
  * The space that a topic takes in one broker group, and the position of its unread messages. {@link TopicBacklogs}
  * defines "unread". All sizes are bytes of log, so they include framing and count compressed messages as stored.
  *
- * @param storedBytes the topic's part of the log, plus its unread messages that were saved before a trim
+ * @param storedBytes the topic's part of the log, plus its saved messages. The log also holds the topic's delayed
+ *     messages, and its expired messages until a trim reaches them
  * @param unreadBytes the size of the unread messages, whether they are in the log or saved
  * @param unreadLogBytes the part of {@code unreadBytes} that is still in the log
  * @param lowerBound whether the topic has messages from before feature level 16, which the sizes leave out

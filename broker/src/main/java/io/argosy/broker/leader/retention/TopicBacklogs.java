@@ -1,9 +1,10 @@
 package io.argosy.broker.leader.retention;
 
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.FirstUnreadOffset;
-import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
@@ -12,8 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -42,11 +43,13 @@ public final class TopicBacklogs {
 
     private record Measurement(List<TopicBacklog> backlogs, long reusableUntilNanos) {}
 
+    private final FeatureLevel features;
     private final TopicTable topics;
     private final QueueIndex queues;
     private final ConsumerGroupTable groups;
     private final Predicate<String> expired;
     private final LongSupplier nanoClock;
+    private final Map<Integer, BacklogMeter> meters = new ConcurrentHashMap<>();
 
     private volatile Measurement last;
 
@@ -57,6 +60,7 @@ public final class TopicBacklogs {
      * @param nanoClock a monotonic clock
      */
     public TopicBacklogs(ReplicatedState state, Predicate<String> expired, LongSupplier nanoClock) {
+        this.features = state.features();
         this.topics = state.topics();
         this.queues = state.queues();
         this.groups = state.progress();
@@ -81,6 +85,7 @@ public final class TopicBacklogs {
         long startNanos = nanoClock.getAsLong();
         Map<Integer, TopicView> byId = new LinkedHashMap<>();
         Stream.concat(topics.all().stream(), topics.deleted()).forEach(topic -> byId.put(topic.topicId(), topic));
+        meters.keySet().retainAll(byId.keySet());
         Map<Integer, SlowestOffsets> slowest = new HashMap<>();
         byId.forEach((topicId, topic) -> slowest.put(topicId, new SlowestOffsets(topic.queueCount())));
         for (String group : groups.groups()) {
@@ -113,19 +118,7 @@ public final class TopicBacklogs {
     }
 
     private TopicBacklog measure(TopicView topic, SlowestOffsets slowest) {
-        Map<Integer, Long> firstUnread = new HashMap<>();
-        Optional<String> slowestGroup = Optional.empty();
-        long oldestLogIndex = TopicBacklog.NOTHING_UNREAD;
-        for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            for (ConsecutiveMessageRange first : queues.locate(topic.topicId(), queueId, slowest.offset(queueId), 1)) {
-                firstUnread.put(queueId, first.baseOffset());
-                if (first.logIndex() < oldestLogIndex) {
-                    oldestLogIndex = first.logIndex();
-                    slowestGroup = slowest.group(queueId);
-                }
-            }
-        }
-        // The queue index does not record sizes yet, so 0 is the only known lower bound.
-        return new TopicBacklog(topic, 0, 0, 0, true, firstUnread, slowestGroup, oldestLogIndex);
+        return meters.computeIfAbsent(topic.topicId(), topicId -> new BacklogMeter(queues, topicId))
+                .measure(topic, slowest, features.isOn(Feature.RESERVES));
     }
 }

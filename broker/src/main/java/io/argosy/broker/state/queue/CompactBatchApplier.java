@@ -107,17 +107,19 @@ public final class CompactBatchApplier implements CommandApplier {
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Kind kind = Command.kindOf(payload);
+        int entryBytes = EntryShares.whole(entry, features);
         if (kind == Kind.RELEASE_COMPACT) {
-            return release(entry.index(), ReleasePendingBatch.decode(payload), entryTimeMillis);
+            return release(entry.index(), entryBytes, ReleasePendingBatch.decode(payload), entryTimeMillis);
         }
         producers.evictOld(entryTimeMillis);
         if (kind == Kind.PUBLISH_MULTI) {
-            return storeAll(entry.index(), PublishMultiQueue.decode(payload).batches(), entryTimeMillis);
+            return storeAll(
+                    entry.index(), entryBytes, PublishMultiQueue.decode(payload).batches(), entryTimeMillis);
         }
         Optional<StorePendingBatch> hold =
                 kind == Kind.HOLD_COMPACT ? Optional.of(StorePendingBatch.decode(payload)) : Optional.empty();
         CompactBatch batch = hold.isPresent() ? hold.get().batch() : CompactBatch.of(payload);
-        return store(entry.index(), batch, hold, entryTimeMillis);
+        return store(entry.index(), entryBytes, batch, hold, entryTimeMillis);
     }
 
     /**
@@ -125,7 +127,7 @@ public final class CompactBatchApplier implements CommandApplier {
      * canceled. Returns the number of messages that were still waiting. If the topic was deleted permanently, the
      * messages are dropped. A soft-deleted topic still receives them, because it may be restored.
      */
-    private Integer release(long logIndex, ReleasePendingBatch release, long entryTimeMillis) {
+    private Integer release(long logIndex, int entryBytes, ReleasePendingBatch release, long entryTimeMillis) {
         CompactBatch batch = release.batch();
         Optional<TopicView> topic = topics.stored(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
         TagHashes tags = tagHashes(batch);
@@ -134,7 +136,17 @@ public final class CompactBatchApplier implements CommandApplier {
         for (int i = 0; i <= batch.count(); i++) {
             if (i == batch.count() || !pending.take(release.firstTicket() + i, entryTimeMillis)) {
                 if (topic.isPresent() && i > first) {
-                    queues.append(topic.get(), batch.queueId(), logIndex, first, i - first, entryTimeMillis, tags);
+                    int sizeBytes = EntryShares.ofMessages(entryBytes, batch, i - first);
+                    queues.append(
+                            topic.get(),
+                            batch.queueId(),
+                            logIndex,
+                            first,
+                            i - first,
+                            entryTimeMillis,
+                            tags,
+                            TagHashes.NONE,
+                            sizeBytes);
                 }
                 waited += i - first;
                 first = i + 1;
@@ -144,7 +156,7 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     private PublishOutcome store(
-            long logIndex, CompactBatch batch, Optional<StorePendingBatch> hold, long entryTimeMillis) {
+            long logIndex, int entryBytes, CompactBatch batch, Optional<StorePendingBatch> hold, long entryTimeMillis) {
         Optional<TopicView> topic = topics.topic(batch.topicId());
         int queueId = batch.queueId();
         if (topic.isEmpty() || (!topic.get().hasQueue(queueId) && !batch.hasGroups())) {
@@ -152,11 +164,12 @@ public final class CompactBatchApplier implements CommandApplier {
         }
         int row = rowOf(batch);
         if (isDuplicate(batch, row)) {
+            queues.countUnqueued(batch.topicId(), logIndex, entryBytes);
             return duplicate(batch, row);
         }
         long base = hold.isPresent()
-                ? hold(logIndex, hold.get(), entryTimeMillis)
-                : append(topic.get(), logIndex, batch, entryTimeMillis);
+                ? hold(logIndex, entryBytes, hold.get(), entryTimeMillis)
+                : append(topic.get(), logIndex, entryBytes, batch, entryTimeMillis);
         if (batch.producer() != 0) {
             long idCounter = features.isOn(Feature.REPETITIONS_BY_ID) ? newestId(batch, row) : ID_UNKNOWN;
             producers.remember(logIndex, batch, idCounter, base, entryTimeMillis);
@@ -164,15 +177,18 @@ public final class CompactBatchApplier implements CommandApplier {
         return outcome(base);
     }
 
-    private MultiQueuePublishOutcome storeAll(long logIndex, List<CompactBatch> batches, long entryTimeMillis) {
+    private MultiQueuePublishOutcome storeAll(
+            long logIndex, int entryBytes, List<CompactBatch> batches, long entryTimeMillis) {
         int topicId = batches.get(0).topicId();
         Optional<TopicView> topic = topics.topic(topicId);
         List<PublishOutcome> outcomes = new ArrayList<>(batches.size());
+        int overheadBytes = EntryShares.overheadPerBatch(entryBytes, batches);
         int firstOrdinal = 0;
         for (CompactBatch batch : batches) {
+            int sizeBytes = entryBytes == 0 ? 0 : batch.sizeBytes() + overheadBytes;
             outcomes.add(
                     topic.isPresent() && topic.get().hasQueue(batch.queueId())
-                            ? storePart(topic.get(), logIndex, batch, firstOrdinal, entryTimeMillis)
+                            ? storePart(topic.get(), logIndex, sizeBytes, batch, firstOrdinal, entryTimeMillis)
                             : new PublishOutcome.NoSuchQueue());
             firstOrdinal += batch.count();
         }
@@ -182,16 +198,17 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     private PublishOutcome storePart(
-            TopicView topic, long logIndex, CompactBatch batch, int firstOrdinal, long entryTimeMillis) {
+            TopicView topic, long logIndex, int sizeBytes, CompactBatch batch, int firstOrdinal, long entryTimeMillis) {
         int row = rowOf(batch);
         if (isDuplicate(batch, row)) {
+            queues.countUnqueued(topic.topicId(), logIndex, sizeBytes);
             return duplicate(batch, row);
         }
         stored.add(batch.count(), batch.sizeBytes());
         TagHashes inBatch = tagHashes(batch);
         TagHashes inEntry = batch.hasAttributes() ? ordinal -> inBatch.tagHash(ordinal - firstOrdinal) : inBatch;
         long base = queues.appendPart(
-                topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry);
+                topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry, sizeBytes);
         if (batch.producer() != 0) {
             producers.rememberPart(logIndex, batch, newestId(batch, row), base, entryTimeMillis);
         }
@@ -227,7 +244,8 @@ public final class CompactBatchApplier implements CommandApplier {
         return known != ID_UNKNOWN && batch.idCounter() - (int) known > 0;
     }
 
-    private long hold(long logIndex, StorePendingBatch hold, long entryTimeMillis) {
+    private long hold(long logIndex, int entryBytes, StorePendingBatch hold, long entryTimeMillis) {
+        queues.countUnqueued(hold.batch().topicId(), logIndex, entryBytes);
         pending.hold(logIndex, PendingMessageBatch.of(hold), entryTimeMillis);
         return PendingMessage.ticket(logIndex, 0);
     }
@@ -236,7 +254,7 @@ public final class CompactBatchApplier implements CommandApplier {
         return base == MISPLACED ? new PublishOutcome.WrongQueue() : new PublishOutcome.Stored(base);
     }
 
-    private long append(TopicView topic, long logIndex, CompactBatch batch, long entryTimeMillis) {
+    private long append(TopicView topic, long logIndex, int entryBytes, CompactBatch batch, long entryTimeMillis) {
         TagHashes groups = batch.hasGroups() ? hashes(batch, ProtoMessageValidator::groupHash) : TagHashes.NONE;
         for (int i = 0; batch.hasGroups() && i < batch.count(); i++) {
             if (!topic.isFifo() || topic.queueOfGroup(groups.tagHash(i)) != batch.queueId()) {
@@ -245,7 +263,15 @@ public final class CompactBatchApplier implements CommandApplier {
         }
         stored.add(batch.count(), batch.sizeBytes());
         return queues.append(
-                topic, batch.queueId(), logIndex, 0, batch.count(), entryTimeMillis, tagHashes(batch), groups);
+                topic,
+                batch.queueId(),
+                logIndex,
+                0,
+                batch.count(),
+                entryTimeMillis,
+                tagHashes(batch),
+                groups,
+                entryBytes);
     }
 
     private TagHashes tagHashes(CompactBatch batch) {

@@ -8,7 +8,8 @@ import java.nio.ByteBuffer;
  * <p>It is stored big endian in an {@link QueueIndexRow}, whose key is topic id (4), queue id (4) and base offset (8):
  * <pre>
  * field         offset  sizeBytes  meaning
- * version            0          1  1; 2 if a message has a message group; 3 if the entry is a PUBLISH_MULTI
+ * version            0          1  1; 2 if a message has a message group; 3 if the entry is a PUBLISH_MULTI;
+ *                                  plus 0x10 if size is present, and plus 0x20 if bytesBefore is present
  * forms              1          1  low 4 bits, tags: 0: no message has one; 1: all equal; 2: one hash each;
  *                                  high 4 bits, message groups: likewise
  * logIndex           2          8
@@ -17,34 +18,61 @@ import java.nio.ByteBuffer;
  * timestamp         14          8  entry time, milliseconds
  * tagHashes         22   0, 4, 4n  size depends on the form
  * groupHashes            0, 4, 4n  size depends on the form
+ * size                    0, 2, 4  the bytes of log that the messages take; 4 bytes if the highest bit is set
+ * bytesBefore                0, 8  the sum of the sizes of all earlier ranges of the queue
  * </pre>
+ *
+ * <p>Ranges have a size from feature level 16 on; older ranges count as 0 bytes. To keep rows short, only a row's first
+ * range stores {@code bytesBefore}, and only if it is not 0.
  */
 public final class ConsecutiveMessageRange {
 
     private static final byte VERSION = 1;
     private static final byte VERSION_GROUPS = 2;
     private static final byte VERSION_MULTI = 3;
+    private static final int VERSION_MASK = 0x0f;
+    private static final int HAS_SIZE = 0x10;
+    private static final int HAS_BYTES_BEFORE = 0x20;
     private static final int TAGS_POSITION = 22;
 
     private final long baseOffset;
+    private final long baseBytes;
     private final byte[] value;
     private final int skipped;
     private final int count;
 
-    private ConsecutiveMessageRange(long baseOffset, byte[] value, int skipped, int count) {
+    private ConsecutiveMessageRange(long baseOffset, long baseBytes, byte[] value, int skipped, int count) {
         this.baseOffset = baseOffset;
+        this.baseBytes = baseBytes;
         this.value = value;
         this.skipped = skipped;
         this.count = count;
     }
 
+    /**
+     * Encodes a range that begins a row.
+     *
+     * @param sizeBytes the bytes of log that the messages take; 0 below feature level 16
+     * @param bytesBefore the sum of the sizes of the queue's earlier ranges
+     */
     static byte[] encode(
-            long logIndex, int firstOrdinal, int count, long timestampMillis, TagHashes tags, TagHashes groups) {
+            long logIndex,
+            int firstOrdinal,
+            int count,
+            long timestampMillis,
+            TagHashes tags,
+            TagHashes groups,
+            int sizeBytes,
+            long bytesBefore) {
         int tagForm = form(firstOrdinal, count, tags);
         int groupForm = form(firstOrdinal, count, groups);
-        ByteBuffer target =
-                ByteBuffer.allocate(TAGS_POSITION + 4 * (hashes(tagForm, count) + hashes(groupForm, count)));
-        target.put(groupForm == 0 ? VERSION : VERSION_GROUPS)
+        int sizeWidth = sizeBytes == 0 ? 0 : sizeBytes <= Short.MAX_VALUE ? Short.BYTES : Integer.BYTES;
+        int flags = (sizeBytes == 0 ? 0 : HAS_SIZE) | (bytesBefore == 0 ? 0 : HAS_BYTES_BEFORE);
+        ByteBuffer target = ByteBuffer.allocate(TAGS_POSITION
+                + 4 * (hashes(tagForm, count) + hashes(groupForm, count))
+                + sizeWidth
+                + (bytesBefore == 0 ? 0 : Long.BYTES));
+        target.put((byte) (flags | (groupForm == 0 ? VERSION : VERSION_GROUPS)))
                 .put((byte) (tagForm | groupForm << 4))
                 .putLong(logIndex)
                 .putShort((short) firstOrdinal)
@@ -56,26 +84,60 @@ public final class ConsecutiveMessageRange {
         for (int i = 0; i < hashes(groupForm, count); i++) {
             target.putInt(groups.tagHash(firstOrdinal + i));
         }
+        if (sizeWidth == Short.BYTES) {
+            target.putShort((short) sizeBytes);
+        } else if (sizeWidth == Integer.BYTES) {
+            target.putInt(sizeBytes | Integer.MIN_VALUE);
+        }
+        if (bytesBefore != 0) {
+            target.putLong(bytesBefore);
+        }
         return target.array();
     }
 
-    /** Encodes the queue index record for one batch of a log entry that holds batches for several queues. */
-    static byte[] encodePart(long logIndex, int firstOrdinal, int count, long timestampMillis, TagHashes tags) {
-        byte[] value = encode(logIndex, firstOrdinal, count, timestampMillis, tags, TagHashes.NONE);
-        value[0] = VERSION_MULTI;
+    /**
+     * Encodes the range for one batch of a log entry that holds batches for several queues. To begin a row, the range
+     * needs {@link #withBytesBefore}.
+     */
+    static byte[] encodePart(
+            long logIndex, int firstOrdinal, int count, long timestampMillis, TagHashes tags, int sizeBytes) {
+        byte[] value = encode(logIndex, firstOrdinal, count, timestampMillis, tags, TagHashes.NONE, sizeBytes, 0);
+        value[0] = (byte) ((value[0] & ~VERSION_MASK) | VERSION_MULTI);
         return value;
+    }
+
+    /** Returns a result of {@link #encodePart} in the form that begins a row. */
+    static byte[] withBytesBefore(byte[] part, long bytesBefore) {
+        if (bytesBefore == 0) {
+            return part;
+        }
+        return ByteBuffer.allocate(part.length + Long.BYTES)
+                .put(part)
+                .putLong(bytesBefore)
+                .put(0, (byte) (part[0] | HAS_BYTES_BEFORE))
+                .array();
     }
 
     /** Returns the length in bytes of the encoded message range that starts at the given position of the array. */
     static int encodedBytes(byte[] bytes, int position) {
         requireRunAt(bytes, position);
+        int length = hashesEnd(bytes, position);
+        if ((bytes[position] & HAS_SIZE) != 0) {
+            length += bytes[position + length] < 0 ? Integer.BYTES : Short.BYTES;
+        }
+        return length + ((bytes[position] & HAS_BYTES_BEFORE) == 0 ? 0 : Long.BYTES);
+    }
+
+    /** Returns the length of the encoded range at the given position, up to the end of its hashes. */
+    private static int hashesEnd(byte[] bytes, int position) {
         int forms = bytes[position + 1];
         int count = ByteBuffer.wrap(bytes).getChar(position + 12);
         return TAGS_POSITION + 4 * (hashes(forms & 0xf, count) + hashes(forms >> 4, count));
     }
 
     private static void requireRunAt(byte[] bytes, int position) {
-        if (bytes.length - position < TAGS_POSITION || bytes[position] < VERSION || bytes[position] > VERSION_MULTI) {
+        int version = bytes.length - position < TAGS_POSITION ? 0 : bytes[position] & ~(HAS_SIZE | HAS_BYTES_BEFORE);
+        if (version < VERSION || version > VERSION_MULTI) {
             throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 3");
         }
     }
@@ -97,10 +159,17 @@ public final class ConsecutiveMessageRange {
         return form == 2 ? count : form;
     }
 
-    static ConsecutiveMessageRange decode(long baseOffset, byte[] value) {
+    /**
+     * Decodes an array that holds exactly one range.
+     *
+     * @param previousEndBytes the {@link #endBytes} of the previous range in the row; 0 for the first range
+     */
+    static ConsecutiveMessageRange decode(long baseOffset, long previousEndBytes, byte[] value) {
         requireRunAt(value, 0);
-        return new ConsecutiveMessageRange(
-                baseOffset, value, 0, ByteBuffer.wrap(value).getShort(12) & 0xffff);
+        ByteBuffer fields = ByteBuffer.wrap(value);
+        long baseBytes =
+                (value[0] & HAS_BYTES_BEFORE) == 0 ? previousEndBytes : fields.getLong(value.length - Long.BYTES);
+        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, fields.getChar(12));
     }
 
     public long logIndex() {
@@ -109,7 +178,7 @@ public final class ConsecutiveMessageRange {
 
     /** Returns whether the log entry that holds these messages also holds batches for other queues. */
     public boolean sharesEntry() {
-        return value[0] == VERSION_MULTI;
+        return (value[0] & VERSION_MASK) == VERSION_MULTI;
     }
 
     /** Returns the zero-based position of this range's first message among all messages of its log entry. */
@@ -129,6 +198,37 @@ public final class ConsecutiveMessageRange {
     /** Returns the queue offset after the last message. */
     public long endOffset() {
         return baseOffset() + count;
+    }
+
+    /** Returns whether the size of these messages is known, which it is if they were stored at feature level 16. */
+    public boolean hasSize() {
+        return (value[0] & HAS_SIZE) != 0;
+    }
+
+    /** Returns the bytes of log that these messages take. */
+    public long sizeBytes() {
+        return endBytes() - bytesBefore();
+    }
+
+    /** Returns the total size of all earlier messages of the queue, including deleted ones. */
+    public long bytesBefore() {
+        return bytesUpTo(skipped);
+    }
+
+    /** Returns the total size of all messages of the queue below {@link #endOffset}, including deleted ones. */
+    long endBytes() {
+        return bytesUpTo(skipped + count);
+    }
+
+    /** The index has only the size of a whole range, so each of its messages counts with the average size. */
+    private long bytesUpTo(int messages) {
+        if (!hasSize()) {
+            return baseBytes;
+        }
+        ByteBuffer fields = ByteBuffer.wrap(value);
+        int position = hashesEnd(value, 0);
+        long size = value[position] < 0 ? fields.getInt(position) & Integer.MAX_VALUE : fields.getShort(position);
+        return baseBytes + size * messages / fields.getChar(12);
     }
 
     /** Returns the timestamp of the log entry that holds these messages, which is also their store time. */
@@ -164,7 +264,7 @@ public final class ConsecutiveMessageRange {
         if (from >= to) {
             throw new IllegalArgumentException("nothing of " + this + " between " + fromOffset + " and " + toOffset);
         }
-        return new ConsecutiveMessageRange(baseOffset, value, (int) (from - baseOffset), (int) (to - from));
+        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, (int) (from - baseOffset), (int) (to - from));
     }
 
     @Override

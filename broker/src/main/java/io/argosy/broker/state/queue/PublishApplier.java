@@ -177,7 +177,9 @@ public final class PublishApplier implements CommandApplier {
         if (topic.isEmpty() || !topic.get().hasQueue(batch.queueId())) {
             return new PublishOutcome.NoSuchQueue();
         }
+        int entryBytes = EntryShares.whole(entry, features);
         if (hold.isPresent()) {
+            queues.countUnqueued(batch.topicId(), entry.index(), entryBytes);
             return hold(hold.get(), entry.index(), entryTimeMillis);
         }
         long base = queues.nextOffset(topic.get(), batch.queueId());
@@ -193,10 +195,11 @@ public final class PublishApplier implements CommandApplier {
                     batch.count(),
                     entryTimeMillis,
                     batch::tagHash,
-                    groups);
+                    groups,
+                    entryBytes);
             return new PublishOutcome.Stored(base);
         }
-        appendNewOnes(topic.get(), batch, entry.index(), entryTimeMillis, groups);
+        appendNewOnes(topic.get(), batch, entry, entryTimeMillis, groups);
         return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
     }
 
@@ -299,7 +302,9 @@ public final class PublishApplier implements CommandApplier {
      * target queues must exist, and {@link #findStored} must have found no duplicates.
      */
     public List<MessageLocation> storeAtomic(
-            PublishBatch batch, List<QueueTarget> places, long logIndex, long entryTimeMillis) {
+            PublishBatch batch, List<QueueTarget> places, LogEntry entry, long entryTimeMillis) {
+        long logIndex = entry.index();
+        int entryBytes = EntryShares.whole(entry, features);
         List<MessageLocation> slots = new ArrayList<>(batch.count());
         List<DedupKeyIterator> hashes = DedupKeyIterator.of(batch, places);
         boolean fifo = places.stream()
@@ -317,7 +322,8 @@ public final class PublishApplier implements CommandApplier {
                     place.count(),
                     entryTimeMillis,
                     batch::tagHash,
-                    topic.isFifo() ? groups : TagHashes.NONE);
+                    topic.isFifo() ? groups : TagHashes.NONE,
+                    EntryShares.ofMessages(entryBytes, batch, first, place.count()));
             findDuplicates(logIndex, hashes.get(i), place.queueId(), base, entryTimeMillis);
             for (int k = 0; k < place.count(); k++) {
                 slots.add(new MessageLocation(place.queueId(), base + k));
@@ -368,7 +374,9 @@ public final class PublishApplier implements CommandApplier {
         last.entriesEnd = entriesSeen;
     }
 
-    private void appendNewOnes(TopicView topic, PublishBatch batch, long logIndex, long timeMillis, TagHashes groups) {
+    private void appendNewOnes(TopicView topic, PublishBatch batch, LogEntry entry, long timeMillis, TagHashes groups) {
+        int entryBytes = EntryShares.whole(entry, features);
+        int duplicateBytes = entryBytes;
         int first = 0;
         while (first < batch.count()) {
             int end = first;
@@ -376,10 +384,22 @@ public final class PublishApplier implements CommandApplier {
                 end++;
             }
             if (end > first) {
-                queues.append(topic, batch.queueId(), logIndex, first, end - first, timeMillis, batch::tagHash, groups);
+                int sizeBytes = EntryShares.ofMessages(entryBytes, batch, first, end - first);
+                queues.append(
+                        topic,
+                        batch.queueId(),
+                        entry.index(),
+                        first,
+                        end - first,
+                        timeMillis,
+                        batch::tagHash,
+                        groups,
+                        sizeBytes);
+                duplicateBytes -= sizeBytes;
             }
             first = end + 1;
         }
+        queues.countUnqueued(topic.topicId(), entry.index(), duplicateBytes);
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongBinaryOperator;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Maps queue offsets to log entries, like RocketMQ's ConsumeQueue. The index consists of
  * {@link ConsecutiveMessageRange}s: ranges of consecutive messages in one log entry. Each range is one
  * {@link QueueIndexRow}, except that a {@link QueueIndexWriteBuffer} collects several ranges from multi-queue log
- * entries into one row. An unused queue costs nothing, and a used one caches three numbers, loaded lazily after a
+ * entries into one row. An unused queue costs nothing, and a used one caches a few numbers, loaded lazily after a
  * restart. The applier thread writes; any thread may read.
  *
  * <p>Deleting old messages (a trim) only updates one log position for all queues. That position is stored in
@@ -51,6 +52,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final QueueIndexWriteBuffer.Limits bufferLimits;
     private volatile QueueIndexWriteBuffer buffer;
     private final LongAdder appended = new LongAdder();
+    private final TopicLogBytes logBytes;
 
     // Only the applier thread uses the following fields.
     private final StoreWriteBuffer pending = new StoreWriteBuffer(Family.QUEUE_INDEX);
@@ -88,6 +90,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.buffer = storedBuffer(store, topics, bufferLimits, pending);
         this.trim = storedTrim(store, 1);
         this.sequencedTrim = trim;
+        this.logBytes = new TopicLogBytes(store);
         topics.onDelete(this::topicDeleted);
         topics.onGrow(this::topicGrows);
     }
@@ -153,6 +156,33 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return appended.sum();
     }
 
+    /**
+     * Returns a counter of the bytes appended to the topic's queues. It starts at 0 when the process starts or a
+     * snapshot is installed, so only differences are meaningful. Does not block.
+     */
+    public long appendedBytes(int topicId) {
+        TopicOffsets slots = offsets(topicId, 0);
+        return slots == null ? 0 : slots.appendedBytes.get();
+    }
+
+    /** Returns the topic's part of the untrimmed log in bytes; see {@link TopicLogBytes}. Does not block. */
+    public long logBytes(int topicId) {
+        return logBytes.of(topicId);
+    }
+
+    /**
+     * Returns the total size of all messages that the queue ever had. Subtract a message's
+     * {@link ConsecutiveMessageRange#bytesBefore} to get the size of the messages from there on.
+     */
+    public long endBytes(int topicId, int queueId) {
+        TopicOffsets slots = offsets(topicId, queueId);
+        if (slots == null) {
+            return 0;
+        }
+        loadEnd(slots, topicId, queueId);
+        return slots.visibleBytes.get(queueId);
+    }
+
     @Override
     public long minOffset(int topicId, int queueId) {
         TopicOffsets slots = offsets(topicId, queueId);
@@ -188,15 +218,22 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (slots == null) {
             return 0;
         }
-        long known = slots.visible.get(queueId);
-        if (known != UNKNOWN) {
-            return known;
-        }
-        long stored = storedEnd(topicId, queueId);
-        // Cache the end offset that was read from the store, unless the applier thread has set a newer one in the
-        // meantime.
-        slots.visible.compareAndSet(queueId, UNKNOWN, stored);
+        loadEnd(slots, topicId, queueId);
         return slots.visible.get(queueId);
+    }
+
+    /** Reads the queue's end offset and end bytes from the store, unless they are cached. */
+    private void loadEnd(TopicOffsets slots, int topicId, int queueId) {
+        if (slots.visible.get(queueId) != UNKNOWN) {
+            return;
+        }
+        Optional<ConsecutiveMessageRange> last = lastBelow(topicId, queueId, Long.MAX_VALUE);
+        // Cache the values, unless the applier thread has set newer ones in the meantime. The bytes come first, because
+        // a known offset tells other threads that both are known.
+        slots.visibleBytes.compareAndSet(
+                queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endBytes).orElse(0L));
+        slots.visible.compareAndSet(
+                queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endOffset).orElse(0L));
     }
 
     /**
@@ -371,12 +408,6 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
     }
 
-    private long storedEnd(int topicId, int queueId) {
-        return lastBelow(topicId, queueId, Long.MAX_VALUE)
-                .map(ConsecutiveMessageRange::endOffset)
-                .orElse(0L);
-    }
-
     /**
      * Returns the queue's first offset that is still retained after the given trim (deletion of old messages). Binary
      * search works because log index and time increase with the offset.
@@ -438,25 +469,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     // The following methods are called only on the applier thread.
 
     /**
-     * Appends messages of one log entry to a queue of an existing topic.
-     *
-     * @return the queue offset of the first message
-     */
-    public long append(
-            TopicView topic,
-            int queueId,
-            long logIndex,
-            int firstOrdinal,
-            int count,
-            long timestampMillis,
-            TagHashes tags) {
-        return append(topic, queueId, logIndex, firstOrdinal, count, timestampMillis, tags, TagHashes.NONE);
-    }
-
-    /**
      * Appends messages of one log entry to a queue, and returns the offset of the first.
      *
      * @param groups the hash of each message's FIFO message group (ordering key)
+     * @param sizeBytes the messages' share of the entry; see {@link EntryShares}
      */
     public long append(
             TopicView topic,
@@ -466,12 +482,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int count,
             long timestampMillis,
             TagHashes tags,
-            TagHashes groups) {
+            TagHashes groups,
+            int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
+        long bytesBefore = addBytes(topic, queueId, logIndex, sizeBytes);
         buffer.close(topic.topicId(), queueId, logIndex);
         pending.put(
                 key(topic.topicId(), queueId, base),
-                ConsecutiveMessageRange.encode(logIndex, firstOrdinal, count, timestampMillis, tags, groups));
+                ConsecutiveMessageRange.encode(
+                        logIndex, firstOrdinal, count, timestampMillis, tags, groups, sizeBytes, bytesBefore));
         return base;
     }
 
@@ -486,10 +505,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int firstOrdinal,
             int count,
             long timestampMillis,
-            TagHashes tags) {
+            TagHashes tags,
+            int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
-        byte[] run = ConsecutiveMessageRange.encodePart(logIndex, firstOrdinal, count, timestampMillis, tags);
-        buffer.append(topic.topicId(), queueId, base, run);
+        long bytesBefore = addBytes(topic, queueId, logIndex, sizeBytes);
+        byte[] run =
+                ConsecutiveMessageRange.encodePart(logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
+        buffer.append(topic.topicId(), queueId, base, bytesBefore, run);
         return base;
     }
 
@@ -509,11 +531,31 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return base;
     }
 
+    /** Counts a range that has just got its offsets, and returns the total size of the queue's earlier ranges. */
+    private long addBytes(TopicView topic, int queueId, long logIndex, int sizeBytes) {
+        TopicOffsets slots = offsetsOf(topic);
+        long before = slots.nextBytes[queueId];
+        slots.nextBytes[queueId] = before + sizeBytes;
+        slots.appendedBytes.setRelease(slots.appendedBytes.getPlain() + sizeBytes);
+        logBytes.add(topic.topicId(), logIndex, sizeBytes);
+        return before;
+    }
+
+    /**
+     * Counts a log entry of the topic that appends nothing to a queue, such as one with delayed messages.
+     *
+     * @param sizeBytes see {@link EntryShares}
+     */
+    public void countUnqueued(int topicId, long logIndex, int sizeBytes) {
+        logBytes.add(topicId, logIndex, sizeBytes);
+    }
+
     /** Returns the offset that the next message appended to the queue will get. */
     public long nextOffset(TopicView topic, int queueId) {
         TopicOffsets slots = offsetsOf(topic);
         if (slots.next[queueId] == UNKNOWN) {
             slots.next[queueId] = maxOffset(topic.topicId(), queueId);
+            slots.nextBytes[queueId] = endBytes(topic.topicId(), queueId);
         }
         return slots.next[queueId];
     }
@@ -524,6 +566,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         touchedCount = 0;
         trimChanged = false;
         sweep.begin();
+        logBytes.reload(source);
         buffer = storedBuffer(source, topics, bufferLimits, pending);
         TrimPoint stored = storedTrim(source, trim.generation + 1);
         synchronized (this) {
@@ -545,6 +588,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         // are never deleted.
         long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, Math.min(command.upToIndex(), entry.index()));
         trimListener.trimmed(sequencedTrim.logIndex, upTo, entryTimeMillis);
+        logBytes.trim(upTo);
         long expiryMillis = expirySuspended.test(entryTimeMillis) ? sequencedTrim.timeMillis : entryTimeMillis;
         sequencedTrim =
                 new TrimPoint(Math.max(sequencedTrim.logIndex, upTo), expiryMillis, sequencedTrim.generation + 1);
@@ -570,6 +614,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                             .putLong(sequencedTrim.timeMillis)
                             .array());
         }
+        logBytes.writeTo(batch);
         sweep.run(store, batch);
     }
 
@@ -585,6 +630,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             }
             slots.touched[queueId] = false;
             long end = slots.next[queueId];
+            slots.visibleBytes.setRelease(queueId, slots.nextBytes[queueId]);
             slots.visible.set(queueId, end);
             for (QueueAppendListener listener : listeners) {
                 listener.advanced(topicId, queueId, end);
@@ -621,6 +667,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
          */
         final AtomicLongArray visible;
 
+        /** For each queue, the total size of the messages below {@link #visible}; known whenever that offset is. */
+        final AtomicLongArray visibleBytes;
+
+        final AtomicLong appendedBytes = new AtomicLong();
+
         /**
          * For each queue, the cached minimum offset. If retention has deleted messages since the value was computed, it
          * is only a lower bound; {@code floorGeneration} detects that case.
@@ -635,24 +686,30 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
          */
         final long[] next;
 
+        /** For each queue, the total size of the messages below {@link #next}; valid whenever that offset is known. */
+        final long[] nextBytes;
+
         /** For each queue, whether the batch of log entries that is being applied has appended to it. */
         final boolean[] touched;
 
         /**
          * Creates the offset cache for a topic with the given number of queues.
          *
-         * @param end the initial end offset of every queue, or {@link #UNKNOWN} to load each one from the store on
+         * @param end 0 if every queue is empty, or {@link #UNKNOWN} to load each end from the store on
          *     first use
          */
         TopicOffsets(int queueCount, long end) {
             visible = new AtomicLongArray(queueCount);
             floor = new AtomicLongArray(queueCount);
             floorGeneration = new AtomicLongArray(queueCount);
+            visibleBytes = new AtomicLongArray(queueCount);
             next = new long[queueCount];
+            nextBytes = new long[queueCount];
             touched = new boolean[queueCount];
             Arrays.fill(next, end);
             for (int i = 0; i < queueCount; i++) {
                 visible.set(i, end);
+                visibleBytes.set(i, end);
             }
         }
 
@@ -664,11 +721,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             TopicOffsets more = new TopicOffsets(queueCount, UNKNOWN);
             for (int i = 0; i < next.length; i++) {
                 more.visible.set(i, visible.get(i));
+                more.visibleBytes.set(i, visibleBytes.get(i));
+                more.nextBytes[i] = nextBytes[i];
                 more.floor.set(i, floor.get(i));
                 more.floorGeneration.set(i, floorGeneration.get(i));
                 more.next[i] = next[i];
                 more.touched[i] = touched[i];
             }
+            more.appendedBytes.set(appendedBytes.get());
             return more;
         }
     }

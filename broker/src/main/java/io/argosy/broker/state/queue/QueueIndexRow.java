@@ -21,14 +21,16 @@ record QueueIndexRow(long baseOffset, byte[] value) {
     List<ConsecutiveMessageRange> runs() {
         List<ConsecutiveMessageRange> runs = new ArrayList<>();
         long offset = baseOffset;
+        long bytes = 0;
         int position = 0;
         do {
             int end = position + ConsecutiveMessageRange.encodedBytes(value, position);
             boolean isOnly = position == 0 && end == value.length;
-            ConsecutiveMessageRange run =
-                    ConsecutiveMessageRange.decode(offset, isOnly ? value : Arrays.copyOfRange(value, position, end));
+            ConsecutiveMessageRange run = ConsecutiveMessageRange.decode(
+                    offset, bytes, isOnly ? value : Arrays.copyOfRange(value, position, end));
             runs.add(run);
             offset = run.endOffset();
+            bytes = run.endBytes();
             position = end;
         } while (position < value.length);
         return runs;

@@ -44,8 +44,8 @@ final class QueueIndexWriteBuffer {
      */
     record Limits(int rowBytes, long journalBytes, int openRows) {
         /**
-         * The default limits, which allow 23 index records ({@link ConsecutiveMessageRange}s) per row, and about
-         * 600,000 records in the whole buffer.
+         * The default limits, which allow 21 index records ({@link ConsecutiveMessageRange}s) per row, and about
+         * 550,000 records in the whole buffer.
          */
         static final Limits DEFAULT = new Limits(512, 16 << 20, 1 << 17);
     }
@@ -203,8 +203,10 @@ final class QueueIndexWriteBuffer {
     /**
      * Adds an encoded {@link ConsecutiveMessageRange} to the queue's buffered index row. All calls until the next
      * {@link #endEntry} must be for one topic.
+     *
+     * @param bytesBefore the total size of the queue's earlier messages
      */
-    void append(int topicId, int queueId, long baseOffset, byte[] run) {
+    void append(int topicId, int queueId, long baseOffset, long bytesBefore, byte[] run) {
         OpenRow queue = queue(topicId, queueId);
         if (queue.isOpen() && queue.length + run.length <= limits.rowBytes) {
             record(queueId, APPEND, run.length).put(run);
@@ -212,8 +214,9 @@ final class QueueIndexWriteBuffer {
             changed.add(queue);
         } else {
             write(queue);
-            record(queueId, OPEN, run.length).putLong(baseOffset).put(run);
-            open(queue, baseOffset, run);
+            byte[] first = ConsecutiveMessageRange.withBytesBefore(run, bytesBefore);
+            record(queueId, OPEN, first.length).putLong(baseOffset).put(first);
+            open(queue, baseOffset, first);
         }
     }
 

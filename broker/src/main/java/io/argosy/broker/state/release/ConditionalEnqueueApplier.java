@@ -7,6 +7,7 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.feature.FeatureLevel;
 import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.queue.EntryShares;
 import io.argosy.broker.state.queue.PublishApplier;
 import io.argosy.broker.state.queue.PublishApplier.MessageLocation;
 import io.argosy.broker.state.queue.QueueIndex;
@@ -72,11 +73,11 @@ public record ConditionalEnqueueApplier(
         ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
         PublishBatch batch = release.messages();
         if (release.cause() instanceof ConditionalEnqueue.AtomicSend together) {
-            return atomicSend(together, batch, entry.index(), entryTimeMillis);
+            return atomicSend(together, batch, entry, entryTimeMillis);
         }
         Optional<TopicView> topic = topics.stored(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
         if (release.cause() instanceof ConditionalEnqueue.PendingDue due) {
-            return deliver(due, batch, topic, entry.index(), entryTimeMillis);
+            return deliver(due, batch, topic, entry, entryTimeMillis);
         }
         // This command moves a message into or out of a dead-letter queue. Reject it if the target topic is deleted:
         // the original would be acknowledged, and its copy lost with the topic.
@@ -86,7 +87,7 @@ public record ConditionalEnqueueApplier(
         if (!progress.ackLeased(release.cause().movedMessage().orElseThrow(), entryTimeMillis)) {
             return Outcome.NO_CAUSE;
         }
-        append(topic.get(), batch, 0, batch.count(), entry.index(), entryTimeMillis);
+        append(topic.get(), batch, 0, batch.count(), entry, entryTimeMillis);
         return Outcome.DONE;
     }
 
@@ -95,7 +96,7 @@ public record ConditionalEnqueueApplier(
      * checked before any state changes, so it takes effect entirely or not at all.
      */
     private AtomicSendResult atomicSend(
-            ConditionalEnqueue.AtomicSend together, PublishBatch batch, long logIndex, long entryTimeMillis) {
+            ConditionalEnqueue.AtomicSend together, PublishBatch batch, LogEntry entry, long entryTimeMillis) {
         List<MessageLocation> before = published.findStored(batch, together.targets(), entryTimeMillis);
         if (before.size() == batch.count()) {
             return new AtomicSendResult(Outcome.DONE, before);
@@ -111,7 +112,7 @@ public record ConditionalEnqueueApplier(
         }
         together.settled().forEach(settled -> progress.ackLeased(settled, entryTimeMillis));
         return new AtomicSendResult(
-                Outcome.DONE, published.storeAtomic(batch, together.targets(), logIndex, entryTimeMillis));
+                Outcome.DONE, published.storeAtomic(batch, together.targets(), entry, entryTimeMillis));
     }
 
     private boolean exists(ConditionalEnqueue.QueueTarget place) {
@@ -129,13 +130,13 @@ public record ConditionalEnqueueApplier(
             ConditionalEnqueue.PendingDue due,
             PublishBatch batch,
             Optional<TopicView> topic,
-            long logIndex,
+            LogEntry entry,
             long entryTimeMillis) {
         int first = 0;
         for (int i = 0; i <= batch.count(); i++) {
             if (i == batch.count() || !pending.take(due.tickets().get(i), entryTimeMillis)) {
                 if (topic.isPresent() && i > first) {
-                    append(topic.get(), batch, first, i - first, logIndex, entryTimeMillis);
+                    append(topic.get(), batch, first, i - first, entry, entryTimeMillis);
                 }
                 first = i + 1;
             }
@@ -144,12 +145,22 @@ public record ConditionalEnqueueApplier(
     }
 
     private void append(
-            TopicView topic, PublishBatch batch, int first, int count, long logIndex, long entryTimeMillis) {
+            TopicView topic, PublishBatch batch, int first, int count, LogEntry entry, long entryTimeMillis) {
         // Index the messages' ordering keys only if the feature level shows that all replicas support this. Older
         // broker versions do not index them for this command, and all replicas must build the same index.
         TagHashes groups =
                 topic.isFifo() && features.isOn(Feature.TOGETHER) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
-        queues.append(topic, batch.queueId(), logIndex, first, count, entryTimeMillis, batch::tagHash, groups);
+        int sizeBytes = EntryShares.ofMessages(EntryShares.whole(entry, features), batch, first, count);
+        queues.append(
+                topic,
+                batch.queueId(),
+                entry.index(),
+                first,
+                count,
+                entryTimeMillis,
+                batch::tagHash,
+                groups,
+                sizeBytes);
     }
 
     @Override

@@ -26,7 +26,7 @@ class QueueIndexCleanerTest {
                 batch.put(
                         Family.QUEUE_INDEX,
                         QueueIndex.key(topicId, queueId, offset),
-                        ConsecutiveMessageRange.encode(offset + 1, 0, 1, 0, TagHashes.NONE, TagHashes.NONE));
+                        ConsecutiveMessageRange.encode(offset + 1, 0, 1, 0, TagHashes.NONE, TagHashes.NONE, 0, 0));
             }
             store.write(batch, ++applied);
         }

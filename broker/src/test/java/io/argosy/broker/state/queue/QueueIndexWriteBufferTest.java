@@ -202,10 +202,10 @@ class QueueIndexWriteBufferTest {
                 store.write(batch, store.appliedIndex() + 1);
             }
         };
-        byte[] run = ConsecutiveMessageRange.encodePart(1, 0, 1, 1, TagHashes.NONE);
+        byte[] run = ConsecutiveMessageRange.encodePart(1, 0, 1, 1, TagHashes.NONE, 0);
         QueueIndexWriteBuffer buffer = new QueueIndexWriteBuffer(store, topicId -> true, limits, writes);
-        buffer.append(1, 5, 0, run);
-        buffer.append(1, 2, 0, run);
+        buffer.append(1, 5, 0, 0, run);
+        buffer.append(1, 2, 0, 0, run);
         buffer.endEntry(1, 1);
         buffer.close(1, 5, 2);
         buffer.close(1, 2, 2);
@@ -215,7 +215,7 @@ class QueueIndexWriteBufferTest {
         }
         List<List<String>> journals = new ArrayList<>();
         for (int logIndex = 3; logIndex < 10; logIndex++) {
-            buffer.append(1, 10 + logIndex, 0, run);
+            buffer.append(1, 10 + logIndex, 0, 0, run);
             buffer.endEntry(1, logIndex);
             flush.run();
             journals.add(Replica.rowsOf(store));

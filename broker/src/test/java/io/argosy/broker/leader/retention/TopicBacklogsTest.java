@@ -1,0 +1,434 @@
+package io.argosy.broker.leader.retention;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.ConditionalEnqueue.LeasedMessage;
+import io.argosy.broker.state.command.ConditionalEnqueue.QueueTarget;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.PendingReleaseCondition;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.StorePendingMessages;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.Lease;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.group.UpdateConsumerProgress.QueueChange;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.wire.batch.CompactBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Stored and unread bytes, compared with the sizes of the log entries that were applied. */
+class TopicBacklogsTest {
+
+    private static final int ORDERS = 1;
+    private static final int CLICKS = 2;
+    private static final int QUEUES = 4;
+    private static final Duration LONG_RETENTION = Duration.ofDays(3);
+
+    private final List<LogEntry> log = new ArrayList<>();
+    private final Set<String> expired = new HashSet<>();
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private final ReplicatedState state = ReplicatedState.of(store);
+    private final TopicBacklogs backlogs = new TopicBacklogs(state, expired::contains, () -> 0);
+    private long now = 1_700_000_000_000L;
+
+    @BeforeEach
+    void createTopics() {
+        apply(new RaiseFeatureLevel(now, Feature.RESERVES.level() - 1));
+        apply(new CreateTopic(now, "orders", QUEUES, LONG_RETENTION));
+        apply(new CreateTopic(now, "clicks", QUEUES, Duration.ofHours(1)));
+    }
+
+    /** Applies the command, and returns the size of its log entry. */
+    private long apply(Command command) {
+        return apply(command.encode());
+    }
+
+    private long apply(ByteBuffer payload) {
+        LogEntry entry = LogEntry.of(log.size() + 1, 1, EntryType.COMMAND, payload);
+        log.add(entry);
+        state.machine().apply(List.of(entry));
+        return entry.frameBytes();
+    }
+
+    private void raiseLevel() {
+        apply(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
+    }
+
+    private TopicBacklog backlog(int topicId) {
+        TopicBacklog backlog = backlogs.of(state.topics().stored(topicId).orElseThrow());
+        assertThat(backlogs.all()).contains(backlog);
+        return backlog;
+    }
+
+    /** Builds a batch whose messages have the given body sizes, which are also their IDs. */
+    private PublishBatch plain(int topicId, int queueId, ClientHash client, int... bodyBytes) {
+        List<byte[]> messages = IntStream.of(bodyBytes)
+                .mapToObj(bytes -> Message.newBuilder()
+                        .setSystemProperties(SystemProperties.newBuilder().setMessageId("id" + bytes))
+                        .setBody(ByteString.copyFrom(new byte[bytes]))
+                        .build()
+                        .toByteArray())
+                .toList();
+        int bytes = messages.stream().mapToInt(message -> message.length).sum();
+        var batch = new PublishBatch.Builder(topicId, queueId, now, client, messages.size(), bytes);
+        messages.forEach(message -> batch.add(ByteBuffer.wrap(message), 0, message.length, message.length % 3));
+        return batch.build();
+    }
+
+    private long send(int topicId, int queueId, int... bodyBytes) {
+        return apply(plain(topicId, queueId, ClientHash.NONE, bodyBytes));
+    }
+
+    private CompactBatch compact(int topicId, int queueId, int bodyBytes) {
+        byte[] batch = CompactBatches.batch(0, queueId, 1, "m".repeat(bodyBytes));
+        return CompactBatch.of(CompactBatches.command(batch, now, topicId));
+    }
+
+    private void progress(String group, int topicId, int queueId, ProgressChange... changes) {
+        GroupQueueKey queue = new GroupQueueKey(group, topicId, queueId);
+        apply(new UpdateConsumerProgress(
+                now,
+                List.of(group),
+                Stream.of(changes).map(change -> new QueueChange(queue, change)).toList()));
+    }
+
+    @Test
+    void everyMessageOfATopicWithoutConsumerGroupsIsUnread() {
+        raiseLevel();
+        long firstIndex = log.size() + 1L;
+        long bytes = send(ORDERS, 0, 10, 20)
+                + send(ORDERS, 2, 70_000)
+                + apply(compact(ORDERS, 2, 300).bytes());
+
+        TopicBacklog orders = backlog(ORDERS);
+
+        assertThat(List.of(orders.storedBytes(), orders.unreadBytes(), orders.unreadLogBytes()))
+                .containsOnly(bytes);
+        assertThat(state.queues().appendedBytes(ORDERS)).isEqualTo(bytes);
+        assertThat(orders.lowerBound()).isFalse();
+        assertThat(orders.firstUnreadOffsets()).isEqualTo(Map.of(0, 0L, 2, 0L));
+        assertThat(orders.oldestUnreadLogIndex()).isEqualTo(firstIndex);
+        assertThat(orders.slowestGroup()).isEmpty();
+        assertThat(backlog(CLICKS).storedBytes()).isZero();
+        assertThat(backlog(CLICKS).hasUnread()).isFalse();
+    }
+
+    @Test
+    void theSlowestUnexpiredConsumerGroupOfEachQueueCounts() {
+        raiseLevel();
+        long first = send(ORDERS, 0, 100);
+        long second = send(ORDERS, 0, 200);
+        long other = send(ORDERS, 1, 400);
+        progress("fast", ORDERS, 0, new ProgressChange.Opened(2));
+        progress("fast", ORDERS, 1, new ProgressChange.Opened(1));
+        assertThat(backlog(ORDERS).unreadBytes()).isZero();
+
+        progress("slow", ORDERS, 0, new ProgressChange.PullCommitted(1));
+
+        assertThat(backlog(ORDERS).unreadBytes()).as("queue 1 is not started").isEqualTo(second + other);
+        assertThat(backlog(ORDERS).slowestGroup()).contains("slow");
+        assertThat(backlog(ORDERS).storedBytes()).isEqualTo(first + second + other);
+        expired.add("slow");
+        assertThat(backlog(ORDERS).unreadBytes()).isZero();
+        expired.add("fast");
+        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(first + second + other);
+    }
+
+    @Test
+    void aPartlyReadBatchCountsByItsUnreadMessages() {
+        raiseLevel();
+        long bytes = send(ORDERS, 0, 100, 100, 100, 100);
+
+        progress("billing", ORDERS, 0, new ProgressChange.Opened(0), new ProgressChange.Acked(0, 3));
+
+        assertThat(backlog(ORDERS).unreadBytes()).isCloseTo(bytes / 4, within(1L));
+    }
+
+    @Test
+    void aMultiQueueEntryIsDividedAmongItsQueues() {
+        raiseLevel();
+        long bytes = 0;
+        for (int i = 0; i < 100; i++) {
+            bytes += apply(new PublishMultiQueue(now, List.of(compact(ORDERS, 0, 10), compact(ORDERS, 1, 1010))));
+        }
+        assertThat(backlog(ORDERS).unreadBytes()).isBetween(bytes - 100, bytes);
+
+        progress("billing", ORDERS, 0, new ProgressChange.Opened(100));
+        progress("billing", ORDERS, 1, new ProgressChange.Opened(70));
+
+        assertThat(backlog(ORDERS).unreadBytes()).isCloseTo(30 * (bytes / 200 + 500), within(60L));
+    }
+
+    @Test
+    void duplicatesAreStoredButNotUnread() {
+        raiseLevel();
+        ClientHash client = ClientHash.of("producer");
+        long first = apply(plain(ORDERS, 0, client, 5000));
+
+        long retry = apply(plain(ORDERS, 0, client, 100, 5000, 200));
+
+        assertThat(backlog(ORDERS).storedBytes()).isEqualTo(first + retry);
+        assertThat(backlog(ORDERS).unreadBytes()).isBetween(first + 300, first + retry - 5000);
+    }
+
+    @Test
+    void anAtomicSendCountsEachMessageForItsOwnTopic() {
+        raiseLevel();
+        var send = new ConditionalEnqueue.AtomicSend(
+                List.of(new QueueTarget(ORDERS, 0, 1), new QueueTarget(CLICKS, 1, 1)), List.of());
+
+        long bytes = apply(new ConditionalEnqueue(now, send, plain(ORDERS, 0, ClientHash.of("producer"), 200, 9200)));
+
+        assertThat(backlog(ORDERS).unreadBytes()).isCloseTo(bytes / 2 - 4500, within(2L));
+        assertThat(backlog(CLICKS).unreadBytes()).isCloseTo(bytes / 2 + 4500, within(2L));
+    }
+
+    @Test
+    void pendingMessagesAreStoredAtOnceAndUnreadWhenReleased() {
+        raiseLevel();
+        PublishBatch messages = plain(ORDERS, 0, ClientHash.NONE, 500);
+        long held = apply(new StorePendingMessages(now, List.of(new PendingReleaseCondition.Commit()), messages, ""));
+        long ticket = PendingMessage.ticket(log.size(), 0);
+        assertThat(backlog(ORDERS).storedBytes()).isEqualTo(held);
+        assertThat(backlog(ORDERS).unreadBytes()).isZero();
+
+        long released =
+                apply(new ConditionalEnqueue(now, new ConditionalEnqueue.PendingDue(List.of(ticket)), messages));
+
+        assertThat(backlog(ORDERS).storedBytes()).isEqualTo(held + released);
+        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(released);
+    }
+
+    @Test
+    void aCanceledMessageOfAReleasedCompactBatchIsNotUnread() {
+        raiseLevel();
+        long[] due = {now + 5, now + 5, now + 5, now + 5};
+        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.waiting(9, 0, 1, due), now, ORDERS));
+        long held = apply(new StorePendingBatch(now, "", "orders", batch));
+        long ticket = PendingMessage.ticket(log.size(), 0);
+        apply(new CancelPendingMessage(now, ticket + 1, ORDERS));
+
+        long released = apply(new ReleasePendingBatch(now, ticket, batch));
+
+        assertThat(backlog(ORDERS).unreadBytes()).isCloseTo(released * 3 / 4, within(2L));
+        assertThat(backlog(ORDERS).storedBytes())
+                .isEqualTo(held + backlog(ORDERS).unreadBytes());
+    }
+
+    @Test
+    void deadLettersAreUnreadUntilTheyAreRedriven() {
+        raiseLevel();
+        apply(new CreateTopic(now, "%DLQ%billing", 1, LONG_RETENTION));
+        int letters = CLICKS + 1;
+        ProgressChange[] delivery = {
+            new ProgressChange.Opened(0), new ProgressChange.Leased(0, 1, new Lease(1, now + 9, 5, "c", 0, false))
+        };
+        send(ORDERS, 0, 300);
+        progress("billing", ORDERS, 0, delivery);
+
+        long letter = apply(new ConditionalEnqueue(
+                now, new LeasedMessage("billing", ORDERS, 0, 0, 5), plain(letters, 0, ClientHash.NONE, 300)));
+
+        assertThat(backlog(ORDERS).unreadBytes()).isZero();
+        assertThat(backlog(letters).unreadBytes()).isEqualTo(letter);
+
+        progress("%REDRIVE%billing", letters, 0, delivery);
+        var redrive = new ConditionalEnqueue.RedriveToGroup(
+                "billing", new LeasedMessage("%REDRIVE%billing", letters, 0, 0, 5));
+        long redriven = apply(new ConditionalEnqueue(now, redrive, plain(ORDERS, 0, ClientHash.NONE, 300)));
+
+        assertThat(backlog(letters).unreadBytes()).isZero();
+        assertThat(backlog(letters).storedBytes()).isEqualTo(letter);
+        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(redriven);
+    }
+
+    @Test
+    void expiredMessagesAreStoredUntilTheLogIsTrimmed() {
+        raiseLevel();
+        long bytes = send(CLICKS, 0, 1000) + send(CLICKS, 0, 1000);
+        now += Duration.ofHours(2).toMillis();
+
+        apply(new TrimLog(now, 0));
+
+        assertThat(backlog(CLICKS).unreadBytes()).isZero();
+        assertThat(backlog(CLICKS).storedBytes()).isEqualTo(bytes);
+        apply(new TrimLog(now, log.size()));
+        assertThat(backlog(CLICKS).storedBytes()).isZero();
+    }
+
+    @Test
+    void theSizesAreLowerBoundsWhileMessagesFromBeforeLevel16Remain() {
+        apply(new PublishMultiQueue(now, List.of(compact(ORDERS, 3, 500))));
+        long oldIndex = log.size();
+        assertThat(backlog(ORDERS).storedBytes()).isZero();
+        assertThat(backlog(ORDERS).hasUnread()).isTrue();
+        raiseLevel();
+
+        long bytes = apply(new PublishMultiQueue(now, List.of(compact(ORDERS, 3, 100))));
+
+        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(bytes);
+        assertThat(backlog(ORDERS).lowerBound()).isTrue();
+        assertThat(backlog(CLICKS).lowerBound()).isFalse();
+        apply(new TrimLog(now, oldIndex));
+        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(bytes);
+        assertThat(backlog(ORDERS).lowerBound()).isFalse();
+    }
+
+    @Test
+    void aDeletedTopicIsMeasuredWhileItCanBeRestored() {
+        raiseLevel();
+        long bytes = send(ORDERS, 0, 100);
+
+        apply(new DeleteTopic(now, "orders", now + 1000));
+        apply(new DeleteTopic(now, "clicks"));
+
+        assertThat(backlogs.all()).extracting(TopicBacklog::storedBytes).containsExactly(bytes);
+    }
+
+    @Test
+    void appendsAndUnchangedBacklogsDoNotReadTheStore() {
+        raiseLevel();
+        IntStream.range(0, QUEUES).forEach(queueId -> send(ORDERS, queueId, 100));
+        long before = backlog(ORDERS).unreadBytes();
+        long visited = store.visited();
+
+        long bytes = send(ORDERS, 1, 100) + apply(new PublishMultiQueue(now, List.of(compact(ORDERS, 2, 100))));
+
+        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(before + bytes);
+        assertThat(store.visited()).isEqualTo(visited);
+    }
+
+    @Test
+    void onlyASlowMeasurementIsReused() {
+        raiseLevel();
+        long[] nanos = {0, 0};
+        LongSupplier clock = () -> nanos[0] += nanos[1];
+        TopicBacklogs timed = new TopicBacklogs(state, expired::contains, clock);
+        assertThat(timed.recent()).isNotSameAs(timed.recent());
+
+        nanos[1] = Duration.ofMillis(100).toNanos();
+        List<TopicBacklog> slow = timed.recent();
+
+        assertThat(timed.recent()).isSameAs(slow);
+        nanos[0] += Duration.ofSeconds(2).toNanos();
+        assertThat(timed.recent()).isNotSameAs(slow);
+    }
+
+    /** The second replica applies in other batches, restarts and installs snapshots. The level rises on the way. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void replicasAgreeAndStoredBytesAddUpToTheLog(long seed, @TempDir Path folder) throws IOException {
+        Random random = new Random(seed);
+        int topics = seed == 1 ? 2 : 80;
+        for (int topicId = 3; topicId <= topics; topicId++) {
+            apply(new CreateTopic(now, "topic" + topicId, QUEUES, LONG_RETENTION));
+        }
+        StateStore otherStore = new InMemoryStateStore();
+        ReplicatedState other = ReplicatedState.of(otherStore);
+        TopicBacklogs otherBacklogs = new TopicBacklogs(other, expired::contains, () -> 0);
+        for (int round = 0; round < 30; round++) {
+            for (int left = random.nextInt(200); left >= 0; left--) {
+                applyRandomEntry(random, 1 + random.nextInt(1 + random.nextInt(topics)));
+            }
+            if (round == 3) {
+                raiseLevel();
+            } else if (round > 6 && random.nextInt(3) == 0) {
+                apply(new TrimLog(now, log.size() - random.nextInt(600)));
+            }
+            if (random.nextInt(5) == 0) {
+                state.machine().snapshot(folder.resolve("snapshot" + round));
+                other.machine().restore(folder.resolve("snapshot" + round));
+            } else {
+                other.machine().apply(log.subList((int) otherStore.appliedIndex(), log.size()));
+            }
+            if (random.nextInt(3) == 0) {
+                other = ReplicatedState.of(otherStore);
+                otherBacklogs = new TopicBacklogs(other, expired::contains, () -> 0);
+            }
+            assertThat(otherBacklogs.all()).as("round %d", round).isEqualTo(backlogs.all());
+            assertThat(logByteRows(otherStore)).as("round %d", round).isEqualTo(logByteRows(store));
+        }
+
+        apply(new TrimLog(now, log.size() - 1500));
+        long logBytes = log.stream()
+                .skip(state.queues().trimIndex())
+                .mapToLong(LogEntry::frameBytes)
+                .sum();
+        assertThat(backlogs.all().stream().mapToLong(TopicBacklog::storedBytes).sum())
+                .isCloseTo(logBytes, within(logBytes / 20));
+        apply(new TrimLog(now, log.size()));
+        assertThat(backlogs.all()).allMatch(backlog -> backlog.storedBytes() == 0);
+        assertThat(logByteRows(store)).isEmpty();
+    }
+
+    private void applyRandomEntry(Random random, int topicId) {
+        int queueId = random.nextInt(QUEUES);
+        switch (random.nextInt(6)) {
+            case 0 -> send(topicId, queueId, random.nextInt(100), random.nextInt(2000));
+            case 1 -> apply(compact(topicId, queueId, 1 + random.nextInt(2000)).bytes());
+            case 2 -> {
+                long end = state.queues().maxOffset(topicId, queueId);
+                progress("group" + random.nextInt(2), topicId, queueId, new ProgressChange.PullCommitted(end / 2));
+            }
+            default ->
+                apply(new PublishMultiQueue(
+                        now,
+                        Collections.nCopies(1 + random.nextInt(3), topicId).stream()
+                                .map(id -> compact(id, random.nextInt(QUEUES), 1 + random.nextInt(500)))
+                                .toList()));
+        }
+    }
+
+    private static List<String> logByteRows(StateStore store) {
+        List<String> rows = new ArrayList<>();
+        store.scan(
+                StateStore.Family.META,
+                "log-bytes:".getBytes(StandardCharsets.US_ASCII),
+                "log-bytes;".getBytes(StandardCharsets.US_ASCII),
+                (key, value) ->
+                        rows.add(HexFormat.of().formatHex(key) + HexFormat.of().formatHex(value)));
+        return rows;
+    }
+}
