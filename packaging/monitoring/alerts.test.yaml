@@ -349,6 +349,23 @@ tests:
       - alertname: ArgosyMessagesDeletedWithoutGroup
         eval_time: 30m
         exp_alerts: []
+  - name: ArgosyTopicAtRisk
+    interval: 1m
+    input_series:
+      - series: 'argosy_topic_at_risk{job="argosy",instance="a:1",topic="payments",largest_topic="clicks"}'
+        values: _ _ 1x3 stale
+    alert_rule_test:
+      - alertname: ArgosyTopicAtRisk
+        eval_time: 1m
+        exp_alerts: []
+      - alertname: ArgosyTopicAtRisk
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: argosy, topic: payments, largest_topic: clicks, severity: warning}
+            exp_annotations: {summary: "The unread messages of payments nearly fill or exceed the space that protects them; clicks takes the most space in the log"}
+      - alertname: ArgosyTopicAtRisk
+        eval_time: 7m
+        exp_alerts: []
   - name: ArgosyTopicFull
     interval: 1m
     input_series:

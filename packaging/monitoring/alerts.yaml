@@ -152,6 +152,13 @@ groups:
 
   - name: argosy-messages
     rules:
+      - alert: ArgosyTopicAtRisk
+        # Fires at once, because a flood can fill the rest of the log within minutes.
+        expr: max without (instance) (argosy_topic_at_risk) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The unread messages of {{ $labels.topic }} nearly fill or exceed the space that protects them; {{ $labels.largest_topic }} takes the most space in the log"
       - alert: ArgosyMessagesLostUnread
         expr: max without (instance) (increase(argosy_group_deleted_unread_total{group!~"%REDRIVE%.*"}[10m]) and on (job, instance) argosy_raft_leader == 1) > 0
         labels:

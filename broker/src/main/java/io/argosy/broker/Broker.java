@@ -177,8 +177,8 @@ public final class Broker implements AutoCloseable {
                 layer.clients()::groupsWithInvalidFilter,
                 (group, topicId) -> layer.consuming().backoff(group, topicId).isPresent(),
                 replica.ground.clock)));
-        replica.serverMetrics.beforeScrape(
-                metrics.unreadMessages(new UnreadMessageMetrics.Sources(topics, layer.deletedUnread()::topicLosses)));
+        replica.serverMetrics.beforeScrape(metrics.unreadMessages(
+                new UnreadMessageMetrics.Sources(topics, layer.deletedUnread()::topicLosses, layer::topicsAtRisk)));
         BackupMetrics.register(metrics, layer.archiver(), state.backup());
         metrics.waiting(state.pending(), () -> layer.leadership().view().self(), replica.ground.clock);
         metrics.gauge(

@@ -46,6 +46,7 @@ import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.PreTrimPendingCopier;
 import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.TopicAtRisk;
 import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
 import io.argosy.broker.leader.session.ClientRegistry;
@@ -77,6 +78,7 @@ import io.argosy.server.process.ComponentLifecycle;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -553,6 +555,11 @@ public final class LeaderWiring {
 
     public TopicBacklogs backlogs() {
         return backlogs;
+    }
+
+    /** Returns the topics to warn about; none on a follower. Does not block. */
+    public List<TopicAtRisk> topicsAtRisk() {
+        return TopicAtRisk.find(reserves.latest(), retention.gate().logUsed());
     }
 
     public UnreadDeletionMonitor deletedUnread() {

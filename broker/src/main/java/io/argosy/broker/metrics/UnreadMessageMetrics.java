@@ -1,8 +1,10 @@
 package io.argosy.broker.metrics;
 
+import io.argosy.broker.leader.retention.TopicAtRisk;
 import io.argosy.broker.leader.retention.TopicLoss;
 import io.argosy.broker.state.topic.TopicCatalog;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import java.util.HashMap;
 import java.util.List;
@@ -10,12 +12,12 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * The metrics about topics that lose unread messages. A counter starts at 0 when its topic appears, because Prometheus
+ * The metrics about topics that lose unread messages or are about to. A counter starts at 0 when its topic appears, because Prometheus
  * does not count a first sample as an increase.
  */
 public final class UnreadMessageMetrics {
 
-    /** The maximum number of topics with a counter of 0, and also of topics with a higher one. */
+    /** The maximum number of topics in each list that a scrape reports. */
     private static final int TOPICS_MAX = 10_000;
 
     /**
@@ -23,10 +25,11 @@ public final class UnreadMessageMetrics {
      *
      * @param losses the counts of messages that were deleted without a consumer group, the largest first
      */
-    public record Sources(TopicCatalog topics, Supplier<List<TopicLoss>> losses) {}
+    public record Sources(TopicCatalog topics, Supplier<List<TopicLoss>> losses, Supplier<List<TopicAtRisk>> atRisk) {}
 
     private final Sources sources;
     private final TaggedCounterFamily deleted;
+    private final MultiGauge atRisk;
 
     UnreadMessageMetrics(MeterRegistry registry, Sources sources) {
         this.sources = sources;
@@ -35,6 +38,9 @@ public final class UnreadMessageMetrics {
                 "argosy.topic.deleted.unread",
                 "Messages deleted from queues that no consumer group had started to read",
                 (before, now) -> now);
+        this.atRisk = MultiGauge.builder("argosy.topic.at.risk")
+                .description("1 for a topic whose unread messages nearly fill or exceed its share of the reserve pool")
+                .register(registry);
     }
 
     void update() {
@@ -46,5 +52,17 @@ public final class UnreadMessageMetrics {
                 .limit(TOPICS_MAX)
                 .forEach(loss -> counts.put(Tags.of("topic", loss.topic().name()), loss.messages()));
         deleted.update(counts);
+        atRisk.register(
+                sources.atRisk.get().stream()
+                        .limit(TOPICS_MAX)
+                        .<MultiGauge.Row<?>>map(risk -> MultiGauge.Row.of(
+                                Tags.of(
+                                        "topic",
+                                        risk.topic().name(),
+                                        "largest_topic",
+                                        risk.largest().topic().name()),
+                                1))
+                        .toList(),
+                true);
     }
 }

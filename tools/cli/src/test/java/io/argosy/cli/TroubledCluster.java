@@ -45,6 +45,7 @@ import io.argosy.proto.v1.RefusedFilter;
 import io.argosy.proto.v1.ReplicaView;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicRisk;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.TransactionInfo;
 import io.argosy.wire.auth.ClusterSecret;
@@ -273,7 +274,14 @@ public final class TroubledCluster implements AutoCloseable {
     private static DescribeReplicaResponse.Builder full() {
         return own(1, "LEADER")
                 .setDiskState("FULL")
-                .addFullTopics(FullTopic.newBuilder().setTopic("payments").setGroup("late"));
+                .addFullTopics(FullTopic.newBuilder().setTopic("payments").setGroup("late"))
+                .addTopicsAtRisk(TopicRisk.newBuilder()
+                        .setTopic("payments")
+                        .setConsequence(TopicRisk.Consequence.CONSEQUENCE_BLOCKS_TRIM))
+                .addTopicsAtRisk(TopicRisk.newBuilder()
+                        .setTopic("receipts")
+                        .setLargestTopic("clicks")
+                        .setConsequence(TopicRisk.Consequence.CONSEQUENCE_DELETES_UNREAD));
     }
 
     private DescribeReplicaResponse.Builder ill() {

@@ -35,6 +35,7 @@ public final class LogSpaceGate implements WriteGate {
     private final RaftNode raft;
     private final RetentionConfig config;
 
+    private volatile double logUsed;
     private volatile Optional<String> logFull = Optional.empty();
     /** The topics that block the trim, by ID, the one with the oldest unread message first. */
     private volatile Map<Integer, WriteBlockedTopic> blockers = Map.of();
@@ -79,9 +80,15 @@ public final class LogSpaceGate implements WriteGate {
         return List.copyOf(blockers.values());
     }
 
+    /** Returns the size of the log at the last retention check, as a fraction of its capacity. */
+    public double logUsed() {
+        return logUsed;
+    }
+
     /** Opens or closes the gate for all topics, according to the size of the log. */
     void logMeasured(long logBytes, long logBytesMax) {
         double share = (double) logBytes / logBytesMax;
+        logUsed = share;
         if (logFull.isEmpty() && share >= config.rejectShare()) {
             logFull = Optional.of(config.room().limit() + ". The log has " + logBytes + " bytes; at "
                     + (long) (config.rejectShare() * logBytesMax) + ", messages to all topics are rejected");

@@ -144,6 +144,12 @@ public final class ReserveAllocation {
         return protectedIds.contains(topicId);
     }
 
+    /** Returns whether the topic's unread messages block a trim if they are not protected. */
+    boolean holdsLog(int topicId) {
+        Demand demand = demands.get(topicId);
+        return demand != null && demand.holdsLog();
+    }
+
     /**
      * Returns the unread bytes up to which the topic is protected, if no other topic changes. For a topic that rejects
      * sends at its reserve, this is the reserve. Returns 0 if the allocation does not know the topic.

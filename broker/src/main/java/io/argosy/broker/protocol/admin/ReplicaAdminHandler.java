@@ -6,11 +6,9 @@ import io.argosy.proto.v1.BootstrapRequest;
 import io.argosy.proto.v1.BootstrapResponse;
 import io.argosy.proto.v1.Catchup;
 import io.argosy.proto.v1.DamageReport;
-import io.argosy.proto.v1.DeletedUnread;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FlushMode;
-import io.argosy.proto.v1.FullTopic;
 import io.argosy.proto.v1.PeerProgress;
 import io.argosy.proto.v1.ScrubRequest;
 import io.argosy.proto.v1.ScrubResponse;
@@ -32,8 +30,6 @@ import org.slf4j.LoggerFactory;
 final class ReplicaAdminHandler {
 
     private static final Logger log = LoggerFactory.getLogger(ReplicaAdminHandler.class);
-
-    private static final int LOSSES_MAX = 100;
 
     private final AdminDependencies dependencies;
     private final FeatureLevelHandler features;
@@ -129,36 +125,10 @@ final class ReplicaAdminHandler {
                 .stops()
                 .known(id -> status.peers().stream()
                         .anyMatch(peer -> peer.id().value() == id && peer.reachable() && !peer.silent())));
-        addUnread(response);
+        UnreadMessageReport.addTo(response, dependencies.leading());
         dependencies.more().accept(response);
         features.describe(response);
         call.respond(response.build());
-    }
-
-    /**
-     * Adds to the replica's description the counts of messages that were deleted unread, and the topics that
-     * reject sends because they are full of unread messages.
-     */
-    private void addUnread(DescribeReplicaResponse.Builder response) {
-        dependencies.leading().deletedUnread().losses().stream()
-                .limit(LOSSES_MAX)
-                .forEach(loss -> response.addDeletedUnread(DeletedUnread.newBuilder()
-                        .setGroup(loss.group())
-                        .setTopic(loss.topic().name())
-                        .setMessages(loss.messages())));
-        dependencies.leading().deletedUnread().topicLosses().stream()
-                .limit(LOSSES_MAX)
-                .forEach(loss -> response.addDeletedWithoutGroup(
-                        DeletedUnread.newBuilder().setTopic(loss.topic().name()).setMessages(loss.messages())));
-        dependencies
-                .leading()
-                .retention()
-                .gate()
-                .fullTopics()
-                .forEach(full -> response.addFullTopics(FullTopic.newBuilder()
-                        .setTopic(full.topic().name())
-                        .setGroup(full.group().orElse(""))
-                        .setReserveBytes(full.reserveFull() ? full.topic().reserveBytes() : 0)));
     }
 
     private static String role(RaftStatus status) {

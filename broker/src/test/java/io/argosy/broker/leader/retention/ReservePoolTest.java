@@ -114,6 +114,40 @@ class ReservePoolTest {
         }
     }
 
+    private List<String> risks(double logUsed) {
+        return TopicAtRisk.find(allocate(), logUsed).stream()
+                .map(risk -> risk.topic().name() + (risk.isProtected() ? " protected " : " unprotected ")
+                        + risk.consequence() + " " + risk.largest().topic().name())
+                .toList();
+    }
+
+    @Test
+    void aTopicIsAtRiskBeforeItLosesProtectionOnceTheLogIsHalfFull() {
+        Topic payments = new Topic("payments", 799);
+        new Topic("clicks", 6 * POOL);
+        new Topic("idle", 0);
+        assertThat(risks(0.7)).containsExactly("clicks unprotected DELETES_UNREAD clicks");
+
+        payments.unread = 800;
+        assertThat(risks(0.7)).startsWith("payments protected DELETES_UNREAD clicks");
+        assertThat(risks(0.49)).isEmpty();
+
+        payments.unread = POOL + 1;
+        payments.whenFull = REFUSE;
+        assertThat(risks(0.5)).startsWith("payments unprotected BLOCKS_TRIM clicks");
+    }
+
+    @Test
+    void aTopicThatRejectsAtItsReserveIsAtRiskHoweverEmptyTheLogIs() {
+        Topic ledger = new Topic("ledger", 79);
+        ledger.whenFull = REFUSE;
+        ledger.reserve = 100;
+        assertThat(risks(0.01)).isEmpty();
+
+        ledger.unread = 80;
+        assertThat(risks(0.01)).containsExactly("ledger protected REJECTS_SENDS ledger");
+    }
+
     @Test
     void onlyTheExcessOfTopicsThatRejectAtTheirReserveGoesBeyondThePool() {
         forRandomTopics(random -> {

@@ -176,6 +176,13 @@ public final class MetricCatalog {
                             + " from the start of the process. Investigate any increase",
                     "group",
                     "topic"),
+            gauge(
+                    "argosy_topic_at_risk",
+                    "1 for a topic whose unread messages take at least 80% of its share of the reserve pool, while the"
+                            + " log is at least half full or the topic rejects sends at its reserve. Only the leader"
+                            + " reports it. The label largest_topic is the topic that takes the most space in the log",
+                    "largest_topic",
+                    "topic"),
             counter(
                     "argosy_topic_deleted_unread_total",
                     "Messages deleted from queues that no consumer group had started to read, such as dead letters that"

@@ -60,6 +60,7 @@ public enum HealthIssueKind {
     REPLICA_CATCHES_UP(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyReplicaLags"),
     REPLICA_LAGS(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyReplicaLags"),
     BACKUP_LAGS(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.FAILS, "ArgosyBackupLags"),
+    TOPIC_AT_RISK(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyTopicAtRisk"),
     DISK_NEARLY_FULL(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyDiskNearlyFull"),
     LEADER_CHANGES(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyLeaderChangesOften"),
     NAME_SERVER_MISSING(Severity.LATE, ConsolePage.CLUSTER, ExitCodeEffect.NOTES, "ArgosyNameServerMissing"),

@@ -5,6 +5,7 @@ import io.argosy.admin.format.TextFormatting;
 import io.argosy.proto.v1.DeletedUnread;
 import io.argosy.proto.v1.DescribeReplicaResponse;
 import io.argosy.proto.v1.FullTopic;
+import io.argosy.proto.v1.TopicRisk;
 import io.argosy.wire.name.ResourceNames;
 import io.argosy.wire.name.ShellQuoting;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Detects health issues about unread messages: retention has deleted them, or they fill the log and block new messages.
+ * Detects health issues about unread messages: they are at risk, retention has deleted them, or they block new messages.
  */
 public final class UnreadRetentionIssues {
 
@@ -35,6 +36,11 @@ public final class UnreadRetentionIssues {
         for (DescribeReplicaResponse own : answers) {
             own.getFullTopicsList()
                     .forEach(full -> issues.add(full(full, own.getDiskState().equals("FULL"))));
+            own.getTopicsAtRiskList().stream()
+                    .filter(risk -> own.getFullTopicsList().stream()
+                            .noneMatch(full -> full.getTopic().equals(risk.getTopic())))
+                    .limit(TOPICS_SHOWN_MAX)
+                    .forEach(risk -> issues.add(atRisk(risk)));
         }
         Map<String, Long> deadLetters = new TreeMap<>();
         List<DeletedUnread> withoutGroup = new ArrayList<>();
@@ -72,6 +78,44 @@ public final class UnreadRetentionIssues {
     private static boolean isOfDeadLetters(DeletedUnread loss) {
         return ResourceNames.isDlqTopic(loss.getTopic())
                 && (loss.getGroup().isEmpty() || loss.getGroup().startsWith(ResourceNames.REDRIVE_PREFIX));
+    }
+
+    private static HealthIssue atRisk(TopicRisk risk) {
+        String amounts = TextFormatting.size(risk.getUnreadBytes()) + " unread, of "
+                + TextFormatting.size(risk.getShareBytes()) + " that can be protected";
+        String what = switch (risk.getConsequence()) {
+            case CONSEQUENCE_REJECTS_SENDS -> "will reject new messages when its reserve is full (" + amounts + ").";
+            case CONSEQUENCE_BLOCKS_TRIM ->
+                protection(risk, amounts)
+                        + " Without protection, its unread messages keep a full log from being trimmed, and all topics then reject new messages.";
+            default ->
+                protection(risk, amounts)
+                        + " Without protection, its unread messages are deleted when the log is full.";
+        };
+        String largest = risk.getLargestTopic().equals(risk.getTopic()) ? "It also" : "Topic " + risk.getLargestTopic();
+        String consume =
+                risk.getGroup().isEmpty() ? "Start its consumers" : "Start more consumers of " + risk.getGroup();
+        String reader = ResourceNames.isDlqTopic(risk.getTopic()) ? "Redrive its dead letters" : consume;
+        return new HealthIssue(
+                HealthIssueKind.TOPIC_AT_RISK,
+                risk.getTopic(),
+                "topic " + risk.getTopic() + " " + what + " " + largest + " takes the most space in the log ("
+                        + TextFormatting.size(risk.getLargestStoredBytes()) + ").",
+                reader + ", raise raft.maxBytes, or reserve more space: argosy topic alter --reserve SIZE "
+                        + ShellQuoting.quoteLast(risk.getTopic()),
+                JsonDocuments.object()
+                        .put("topic", risk.getTopic())
+                        .put("group", risk.getGroup())
+                        .put("unreadBytes", risk.getUnreadBytes())
+                        .put("shareBytes", risk.getShareBytes())
+                        .put("protected", risk.getIsProtected())
+                        .put("consequence", risk.getConsequence().name().replace("CONSEQUENCE_", ""))
+                        .put("largestTopic", risk.getLargestTopic())
+                        .put("largestTopicBytes", risk.getLargestStoredBytes()));
+    }
+
+    private static String protection(TopicRisk risk, String amounts) {
+        return (risk.getIsProtected() ? "is about to lose its protection (" : "is not protected (") + amounts + ").";
     }
 
     private static HealthIssue deadLettersDeleted(String topic, long messages) {

@@ -1,6 +1,6 @@
 // The backup page: the state of the continuous backup of each broker group. It changes nothing.
 
-import { L, b, breakable, clock, command, duration, h, n, one, quoted, say, shape, state, table } from './components.js';
+import { L, b, breakable, clock, command, duration, h, n, one, quoted, say, shape, size, state, table } from './components.js';
 import { figures, page, pageHeader, routes, section } from './layout.js';
 
 const CLI = ['argosy', 'backup', 'status'];
@@ -20,12 +20,6 @@ const states = {
 const describe = backup => states[backup.state]?.() ?? ['none', L('unknown', '未知')];
 
 const time = text => (text ? clock(Date.parse(text), true) : '–');
-
-/** Uses binary units, as the CLI does. */
-function size(bytes) {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'], power = Math.max(0, units.findLastIndex((unit, i) => bytes >= 10 * 1024 ** i));
-  return `${n(bytes / 1024 ** power)} ${units[power]}`;
-}
 
 /** Returns the restorable periods and the gaps between them, oldest first. A gap without an end is still open. */
 function periods({ restorableFrom, archivedUntil, gaps }) {

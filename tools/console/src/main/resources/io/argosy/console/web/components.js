@@ -110,6 +110,11 @@ export function duration(seconds) {
   return L(`${days} ${one(days, 'day', 'days')}`, `${days} 天`);
 }
 
+/** Formats bytes in binary units, as the CLI does. */
+export function size(bytes) {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'], power = Math.max(0, units.findLastIndex((unit, i) => bytes >= 10 * 1024 ** i));
+  return `${n(bytes / 1024 ** power)} ${units[power]}`;
+}
 export const gigabytes = bytes => `${n(bytes / 1e9)} GB`;
 
 // ---------------------------------------------------------------- times, displayed and entered in the browser's time zone

@@ -1,6 +1,6 @@
 // Titles and Chinese texts of health issues. The server defines the issues and their severity (HealthIssueKind).
 
-import { L, clock, commandLine, duration, lang, localizeTimes, n, positional, rate, say } from './components.js';
+import { L, clock, commandLine, duration, lang, localizeTimes, n, positional, rate, say, size } from './components.js';
 
 const argosy = (...words) => commandLine(['argosy', ...words]);
 const holder = t => (t.holder ? `消费者 ${t.holder} 持有 ${n(t.held)} 条消息，其他消费者无法接收：请调低它的预取上限并重启（Argosy Java 客户端：cache；RocketMQ：setMaxCacheMessageCount）。` : '');
@@ -10,6 +10,11 @@ const rates = t => `${pace(t.taking)}，${t.arriving ? `每秒到达 ${rate(t.ar
 const reasons = t => `${argosy('dlq', 'reasons', ...positional(t.thing))} 会给出原因。修复后运行 ${argosy('dlq', 'redrive', '--only-this-group', ...positional(t.thing))}`;
 
 const align = '请让组内所有消费者的订阅保持一致，或为每种订阅使用单独的消费组。';
+const consequences = {
+  DELETES_UNREAD: '超出后，日志写满时会删除它的未读消息。',
+  REJECTS_SENDS: '预留空间用完后，它会拒绝新消息。',
+  BLOCKS_TRIM: '超出后，它的未读消息会使写满的日志无法清理，所有主题都会拒绝新消息。',
+};
 const details = '详情见 argosy cluster status';
 
 /**
@@ -63,6 +68,7 @@ const words = {
   SHRINKS: ['{t} is lagging but catching up', '{t} 落后，正在追赶', t => [`${unread(t)}预计 ${duration(t.etaSeconds)}后追平：${rates(t)}`, '如果来不及，请增加消费者，或提高其速度。']],
   REPLICA_CATCHES_UP: ['Replica {t} is catching up', '副本 {t} 正在追赶', () => ['它正在从其他副本获取缺少的日志。', `请等它完成。${details}`]],
   REPLICA_LAGS: ['Replica {t} is lagging', '副本 {t} 落后', t => [`它缺少主节点最近 ${duration(t.seconds)}写入的内容。`, '请检查它的磁盘和网络，期间不要重启其他副本。']],
+  TOPIC_AT_RISK: ['Unread messages of {t} are near or over their limit', '{t} 的未读消息接近或超过上限', t => [`未读消息有 ${size(t.unreadBytes)}，可以保护 ${size(t.shareBytes)}。${consequences[t.consequence] ?? ''}占用日志最多的主题是 ${t.largestTopic}（${size(t.largestTopicBytes)}）。`, `请${t.topic.startsWith('%DLQ%') ? '重新投递它的死信' : t.group ? `为 ${t.group} 增加消费者` : '启动它的消费者'}，调大 raft.maxBytes，或预留更多空间：${argosy('topic', 'alter', '--reserve', 'SIZE', ...positional(t.topic))}`]],
   DISK_NEARLY_FULL: ['The disk of replica {t} is nearly full', '副本 {t} 的磁盘快满了', t => [`磁盘只剩 ${t.percent}%。`, '请腾出空间，或调小 raft.maxBytes。']],
   LEADER_CHANGES: ['The leader of {t} changes often', '{t} 的主节点频繁切换', () => ['10 分钟内主节点切换了多次。', '请检查副本之间的网络是否丢包，或磁盘是否太慢。']],
   NAME_SERVER_MISSING: ['A name server is unreachable', '有 NameServer 连不上', t => ['有副本无法向它注册。', '请检查它是否在运行，以及它的证书。', t.what]],

@@ -1,0 +1,56 @@
+package io.argosy.broker.protocol.admin;
+
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.retention.TopicAtRisk;
+import io.argosy.proto.v1.DeletedUnread;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.FullTopic;
+import io.argosy.proto.v1.TopicRisk;
+
+/** Adds to a replica's description the unread messages that are at risk, were deleted, or block sends. */
+final class UnreadMessageReport {
+
+    /** The most items in each list of losses or risks. */
+    private static final int ITEMS_MAX = 100;
+
+    private UnreadMessageReport() {}
+
+    static void addTo(DescribeReplicaResponse.Builder response, LeaderWiring leading) {
+        leading.deletedUnread().losses().stream()
+                .limit(ITEMS_MAX)
+                .forEach(loss -> response.addDeletedUnread(DeletedUnread.newBuilder()
+                        .setGroup(loss.group())
+                        .setTopic(loss.topic().name())
+                        .setMessages(loss.messages())));
+        leading.deletedUnread().topicLosses().stream()
+                .limit(ITEMS_MAX)
+                .forEach(loss -> response.addDeletedWithoutGroup(
+                        DeletedUnread.newBuilder().setTopic(loss.topic().name()).setMessages(loss.messages())));
+        leading.retention()
+                .gate()
+                .fullTopics()
+                .forEach(full -> response.addFullTopics(FullTopic.newBuilder()
+                        .setTopic(full.topic().name())
+                        .setGroup(full.group().orElse(""))
+                        .setReserveBytes(full.reserveFull() ? full.topic().reserveBytes() : 0)));
+        leading.topicsAtRisk().stream().limit(ITEMS_MAX).forEach(risk -> response.addTopicsAtRisk(describe(risk)));
+    }
+
+    private static TopicRisk describe(TopicAtRisk risk) {
+        return TopicRisk.newBuilder()
+                .setTopic(risk.topic().name())
+                .setGroup(risk.backlog().slowestGroup().orElse(""))
+                .setUnreadBytes(risk.backlog().unreadBytes())
+                .setShareBytes(risk.shareBytes())
+                .setIsProtected(risk.isProtected())
+                .setConsequence(
+                        switch (risk.consequence()) {
+                            case DELETES_UNREAD -> TopicRisk.Consequence.CONSEQUENCE_DELETES_UNREAD;
+                            case REJECTS_SENDS -> TopicRisk.Consequence.CONSEQUENCE_REJECTS_SENDS;
+                            case BLOCKS_TRIM -> TopicRisk.Consequence.CONSEQUENCE_BLOCKS_TRIM;
+                        })
+                .setLargestTopic(risk.largest().topic().name())
+                .setLargestStoredBytes(risk.largest().storedBytes())
+                .build();
+    }
+}
