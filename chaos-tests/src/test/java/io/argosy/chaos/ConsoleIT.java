@@ -287,12 +287,14 @@ class ConsoleIT {
                   url: 's3://acme/prod', encrypted: true, problem: '<img src=x> timed out', damage: 'chunk 7 is missing',
                   restorableFrom: '2020-01-31T01:00:00Z', archivedUntil: '2020-01-31T04:00:00Z',
                   gaps: [{ from: '2020-01-31T02:00:00Z', until: '2020-01-31T03:00:00Z' }, { from: '2020-01-31T04:00:00Z' }] },
-                  { brokerGroup: 'g2', state: 'off', url: 'file:/mnt/backup', gaps: [] }] }
+                  { brokerGroup: 'g2', state: 'off', url: 'file:/mnt/backup', gaps: [] }] },
+                issues: [{ code: 'BACKUP_LAGS', kind: 'late', thing: 'g1', what: 'it is 3 min behind', next: '' }]
                 """);
 
         assertThat(text.replace("2020-01-31", "").replaceAll("\\s+", " "))
                 .contains(
                         "The backup of 1 broker group needs attention.",
+                        "The backup of g1 is lagging",
                         "g1 failing s3://acme/prod",
                         "<img src=x> timed out",
                         "chunk 7 is missing",

@@ -314,6 +314,7 @@ final class EveryTroubleTest {
                     .allSatisfy((page, count) -> assertThat(
                                     overview.at("/marks/" + page + "/count").asInt())
                             .isEqualTo(count));
+            assertThat(overview.at("/marks/backup/count").asInt()).isEqualTo(4);
             assertThat(overview.at("/marks/groups/kind").asText()).isEqualTo("wrong");
             assertThat(overview.at("/marks/transactions/kind").asText()).isEqualTo("late");
             String words = ask(console, "troubles.js", Optional.empty());

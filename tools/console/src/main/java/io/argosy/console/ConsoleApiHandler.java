@@ -210,12 +210,12 @@ final class ConsoleApiHandler {
                 case "cluster" -> {
                     answer.set("cluster", known.cluster().orElseThrow().json());
                     drainStatus(answer, known.cluster().orElseThrow());
-                    ArrayNode listed = answer.putArray("troubles");
-                    issues.stream()
-                            .filter(issue -> issue.kind().page() == HealthIssueKind.ConsolePage.CLUSTER)
-                            .forEach(issue -> listed.add(issue.json()));
+                    listIssues(answer.putArray("troubles"), issues, HealthIssueKind.ConsolePage.CLUSTER);
                 }
-                case "backup" -> answer.set("list", reader.json(new DescribeBackup()));
+                case "backup" -> {
+                    answer.set("list", reader.json(new DescribeBackup()));
+                    listIssues(answer.putArray("issues"), issues, HealthIssueKind.ConsolePage.BACKUP);
+                }
                 case "clients" -> clients(answer, query);
                 default -> {
                     return JsonResponse.error(404, "unknown API path");
@@ -291,6 +291,10 @@ final class ConsoleApiHandler {
                                 left.set(row.group().name(), data.fields().array(data.items())));
             }
         }
+    }
+
+    private static void listIssues(ArrayNode listed, List<HealthIssue> issues, HealthIssueKind.ConsolePage page) {
+        issues.stream().filter(issue -> issue.kind().page() == page).forEach(issue -> listed.add(issue.json()));
     }
 
     /** Adds the menu badges: for each page, the number of issues that need attention and their highest severity. */

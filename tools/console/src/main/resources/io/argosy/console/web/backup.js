@@ -2,6 +2,7 @@
 
 import { L, b, breakable, clock, command, duration, h, n, one, quoted, say, shape, size, state, table } from './components.js';
 import { figures, page, pageHeader, routes, section } from './layout.js';
+import { issueEntry } from './pages.js';
 
 const CLI = ['argosy', 'backup', 'status'];
 
@@ -66,15 +67,17 @@ function brokerGroupSection(backup) {
     off ? howToEnable(backup) : details(backup, advice)));
 }
 
-function summary(all) {
+function summary(all, issues) {
   const off = all.filter(backup => backup.state === 'off').length;
-  const unwell = all.filter(backup => backup.state !== 'off' && (!['archiving', 'starting'].includes(backup.state) || backup.problem || backup.damage || backup.gaps.length > 0)).length;
+  const unwell = all.filter(backup => backup.state !== 'off' && (!['archiving', 'starting'].includes(backup.state) || backup.problem || backup.damage || backup.gaps.length > 0
+    || issues.some(issue => issue.thing === backup.brokerGroup))).length;
   if (unwell) return say('The backup of {n} broker {g} needs attention.', '有 {n} 个 Broker 组的备份需要查看。', { n: b(n(unwell)), g: one(unwell, 'group', 'groups') });
   if (off) return say('{n} broker {g} no backup.', '有 {n} 个 Broker 组没有备份。', { n: b(n(off)), g: one(off, 'group has', 'groups have') });
   return L('The backup is enabled for all broker groups below.', '以下 Broker 组都已启用备份。');
 }
 
 routes.backup = () => page('backup', null, L('Backup', '备份'), CLI, a => [
-  pageHeader({ title: L('Backup', '备份'), cli: CLI, sentence: summary(a.list.items) }),
+  pageHeader({ title: L('Backup', '备份'), cli: CLI, sentence: summary(a.list.items, a.issues) }),
+  a.issues.length > 0 && h('ol.reasons.w12', {}, a.issues.map(issueEntry)),
   a.list.items.map(brokerGroupSection),
 ]);

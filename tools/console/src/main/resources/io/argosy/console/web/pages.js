@@ -385,7 +385,7 @@ const disks = { OK: () => L('OK', '正常'), FULL: () => state('wrong', L('full'
 
 const size = bytes => (bytes === undefined ? '–' : bytes < 1e9 ? `${n(bytes / 1e6)} MB` : gigabytes(bytes));
 
-function replicaIssue(t) {
+export function issueEntry(t) {
   const [what, next, quotation] = issueTexts(t);
   return reason(issueShape(t), issueTitle(t), [breakable(what + L(' ', '') + next), quoted(quotation)]);
 }
@@ -419,7 +419,7 @@ routes.cluster = () => page('cluster', null, L('Cluster', '集群'), ['argosy', 
   const c = a.cluster, groups = c.groups || [], count = a.marks.cluster?.count;
   return [
     pageHeader({ title: L('Cluster', '集群'), cli: ['argosy', 'cluster', 'status'], sentence: count ? say('{n} {t} attention.', '有 {n} 处异常。', { n: b(n(count)), t: one(count, 'issue needs', 'issues need') }) : c.lacks ? L('Your permissions allow you to view only names and leaders.', '您只能看到名称和主节点。') : L('All replicas are healthy.', '所有副本正常。'), more: quoted(c.lacks) }),
-    a.troubles.length > 0 && h('ol.reasons.w12', {}, a.troubles.map(replicaIssue)),
+    a.troubles.length > 0 && h('ol.reasons.w12', {}, a.troubles.map(issueEntry)),
     groups.map(g => section(null, 12,
       h('div.bar-head', {}, h('h2', {}, g.name), h('p.small', {}, g.leaderId ? L(`leader: replica ${g.leaderId}, term ${g.term}`, `副本 ${g.leaderId} 为主节点，任期 ${g.term}`) : L('no leader', '没有主节点')),
         g.leaderId > 0 && g.replicas.length > 1 && !a.user && actionButton(L('Transfer leadership …', '转移主节点……'), () => ({

@@ -96,7 +96,7 @@ export const issueShape = t => (t.kind === 'note' ? 'none' : t.kind);
 
 const buttons = {
   cluster: () => L('View replicas', '查看副本'), groups: () => L('View cause', '查看原因'), timers: () => L('View delayed messages', '查看延时消息'),
-  dead: () => L('View dead letters', '查看死信'), transactions: () => L('Resolve', '去处理'),
+  dead: () => L('View dead letters', '查看死信'), transactions: () => L('Resolve', '去处理'), backup: () => L('View backup', '查看备份'),
 };
 
 /** Returns the link to the issue's details: page, resource and button label. */
