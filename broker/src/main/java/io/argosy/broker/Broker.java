@@ -14,6 +14,7 @@ import io.argosy.broker.protocol.registration.BrokerGroupRouteCache;
 import io.argosy.broker.protocol.registration.NameServerRegistrar;
 import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
 import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.backup.BackupState;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.queue.StoredMessageCounters;
 import io.argosy.broker.state.topic.TopicTable;
@@ -279,6 +280,11 @@ public final class Broker implements AutoCloseable {
      */
     public boolean isRemoved() {
         return ports.gone().isPresent();
+    }
+
+    /** Returns the replicated state of the broker group's backup, as far as this replica has applied it. */
+    public BackupState backupState() {
+        return replica.state.backup().current();
     }
 
     /** Returns the current state of this replica, for {@link ClusterReadiness}. */

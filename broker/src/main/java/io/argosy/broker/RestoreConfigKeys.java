@@ -1,27 +1,20 @@
 package io.argosy.broker;
 
 import io.argosy.broker.restore.RestoreConfig;
+import io.argosy.broker.restore.RestoreTimeParser;
 import io.argosy.server.config.ConfigException;
 import io.argosy.server.config.ConfigKey;
 import io.argosy.server.config.ConfigValueType;
 import io.argosy.server.config.ResolvedConfig;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.LocalDateTime;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Defines the {@code restore.*} keys of {@code broker.yaml}. */
 final class RestoreConfigKeys {
-
-    private static final Pattern TIME = Pattern.compile(
-            "(\\d{4})[-/](\\d\\d)[-/](\\d\\d)(?:[Tt_]|\\s+)(\\d\\d?):(\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?)\\s*(\\S*)");
 
     private static final String TIME_EXAMPLES = "a date and time such as 2026-12-25T14:05:00Z, 2026-12-25 14:05 +01:00"
             + " or 2026-12-25 14:05 Europe/Berlin";
@@ -36,7 +29,10 @@ final class RestoreConfigKeys {
     static final ConfigKey<Optional<Instant>> TO = ConfigKey.of(
             "restore.to",
             ConfigValueType.optional(new ConfigValueType<>(
-                    "time", TIME_EXAMPLES, text -> parseTime(text, ZoneId.systemDefault()), Instant::toString)),
+                    "time",
+                    TIME_EXAMPLES,
+                    text -> RestoreTimeParser.parse(text, ZoneId.systemDefault()),
+                    Instant::toString)),
             Optional.empty(),
             "Time to restore; the same on all replicas. A time without a zone is in the machine's time zone. Without"
                     + " this key, the replicas are a standby that follows the newest entry of the backup");
@@ -67,39 +63,5 @@ final class RestoreConfigKeys {
         return config.get(FROM)
                 .map(from -> new RestoreConfig(
                         from, config.get(TO), config.get(TIMELINE).map(UUID::fromString)));
-    }
-
-    /**
-     * Parses a date and time with an optional time zone. A relative time is rejected, because it would mean a different
-     * instant on each replica and after each restart.
-     *
-     * @param local the time zone to use if the text has none
-     */
-    static Instant parseTime(String text, ZoneId local) {
-        Matcher parts = TIME.matcher(text.strip());
-        if (!parts.matches()) {
-            throw new IllegalArgumentException("'" + text + "' is not a date with a time");
-        }
-        try {
-            LocalDateTime time = LocalDateTime.parse(String.format(
-                    Locale.ROOT,
-                    "%s-%s-%sT%02d:%s",
-                    parts.group(1),
-                    parts.group(2),
-                    parts.group(3),
-                    Integer.parseInt(parts.group(4)),
-                    parts.group(5).replace(',', '.')));
-            String name = parts.group(6);
-            ZoneId zone = name.isEmpty() ? local : ZoneId.of(name.contains("/") ? name : name.toUpperCase(Locale.ROOT));
-            List<ZoneOffset> offsets = zone.getRules().getValidOffsets(time);
-            if (offsets.size() != 1) {
-                throw new IllegalArgumentException(
-                        "'" + text + "' is ambiguous or does not exist, because the clocks in " + zone
-                                + " were changed then: give the offset from UTC");
-            }
-            return time.toInstant(offsets.get(0));
-        } catch (DateTimeException e) {
-            throw new IllegalArgumentException("'" + text + "' is not a valid time: " + e.getMessage(), e);
-        }
     }
 }

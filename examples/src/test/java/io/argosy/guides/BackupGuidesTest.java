@@ -102,14 +102,13 @@ final class BackupGuidesTest {
         List<Page.Block> blocks = Page.section(BACKUP, "Restore a development cluster");
         machines = new Machines(folder, List.of(Machines.LAPTOP));
         machines.run(Machines.LAPTOP, "argosy dev; argosy topic create orders --queues 1");
-        follow(blocks.subList(0, 1));
-        repeat(Machines.LAPTOP, "argosy backup status", printed -> printed.contains("archiving"));
+        follow(blocks.subList(0, 2));
         send(Machines.LAPTOP, "first");
         restoreTime = Instant.now();
         send(Machines.LAPTOP, "bad");
         awaitUpload(Machines.LAPTOP);
 
-        follow(blocks.subList(1, blocks.size()));
+        follow(blocks.subList(2, blocks.size()));
 
         assertThat(orders(Machines.LAPTOP)).containsExactly("first");
     }

@@ -289,6 +289,16 @@ public final class DevCluster implements AutoCloseable {
     }
 
     /**
+     * Enables the backup and limits its size, until the result is closed. Does not block.
+     *
+     * @param limitBytes the size above which the backup of a broker group is disabled
+     * @param notes receives a line for the user when a broker group is left without a backup
+     */
+    public DevBackup manageBackup(long limitBytes, Consumer<String> notes) {
+        return new DevBackup(groups, limitBytes, notes);
+    }
+
+    /**
      * Restores a stopped cluster to an earlier time from its backup. The next {@link #start} runs the cluster with the
      * restored data.
      *
@@ -300,8 +310,7 @@ public final class DevCluster implements AutoCloseable {
         if (!Files.isDirectory(folder.resolve("backup"))) {
             throw new ServerStartException(
                     ExitCode.START_FAILED,
-                    folder + " has no backup: run 'argosy backup enable' while the cluster runs, and any later time"
-                            + " can be restored");
+                    folder + " has no backup: only times after the start of its backup can be restored");
         }
         restoreOf(folder, ports).restoreTo(time, progress);
         return folder.resolve(DevRestore.REPLACED);

@@ -108,6 +108,16 @@ public final class EmbeddedBrokerGroup implements AutoCloseable {
         return awaitLeader("a leader", broker -> true);
     }
 
+    record Leader(BrokerConfig config, Broker broker) {}
+
+    /** Returns a running replica that is the leader now, without waiting for an election. */
+    synchronized Optional<Leader> currentLeader() {
+        return running.entrySet().stream()
+                .filter(each -> status(each.getValue()).leading())
+                .map(each -> new Leader(config(each.getKey()), each.getValue().broker))
+                .findFirst();
+    }
+
     private int awaitLeader(String what, Predicate<Broker> condition) {
         requireOpen();
         if (!isMajority(running.size())) {

@@ -6,34 +6,20 @@ import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.leader.access.ClusterSettingsConverter;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.proto.v1.AdminCode;
-import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.SettingsTable;
 import io.argosy.proto.v1.User;
 import io.argosy.wire.access.UserSecretCipher;
-import io.argosy.wire.auth.ClusterSecret;
-import io.argosy.wire.auth.PeerProver;
-import io.grpc.ManagedChannel;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.security.SecureRandom;
-import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The first user of a new embedded cluster, who has all permissions. It exists because the admin API needs a user.
  * Creating it does not enable access control.
  */
 public record Superuser(String name, String secret) {
-
-    private static final int RESPONSE_BYTES_MAX = 1 << 20;
-
-    /** The transient errors that a leader election causes. */
-    private static final Set<AdminCode> TRANSIENT =
-            Set.of(AdminCode.ADMIN_CODE_NO_LEADER, AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME);
 
     /**
      * Creates the user with a random secret, and returns once all replicas have applied the change.
@@ -44,10 +30,10 @@ public record Superuser(String name, String secret) {
         Superuser user = new Superuser(name, UUID.randomUUID().toString());
         BrokerConfig leader = replicas.config(replicas.leader());
         SecureRandom random = new SecureRandom();
-        ClusterSecret secret = secret(leader);
+        LocalAdminClient admin = new LocalAdminClient(leader);
         UserSecretCipher keeper = UserSecretCipher.fresh(random);
         ClusterSettings settings = ClusterSettings.newBuilder()
-                .addAllLockedKeys(keeper.wrappedWith(secret, random))
+                .addAllLockedKeys(keeper.wrappedWith(admin.secret(), random))
                 .addUsers(User.newBuilder()
                         .setName(name)
                         .setSuperuser(true)
@@ -60,14 +46,7 @@ public record Superuser(String name, String secret) {
                                 new SettingsVersion(UUID.randomUUID(), 1, leader.group(), 1)))
                         .setContent(settings.toByteString()))
                 .build();
-        PeerProver prover = new PeerProver(secret, "admin", random, ConditionPoller.MAX);
-        ManagedChannel channel = prover.connect(leader.listen().admin().resolve(), RESPONSE_BYTES_MAX);
-        try {
-            prover.prove(channel).join();
-            ConditionPoller.until("user " + name + " to be created", () -> isStored(first, channel));
-        } finally {
-            channel.shutdownNow();
-        }
+        ConditionPoller.until("user " + name + " to be created", () -> isStored(first, admin));
         replicas.awaitCaughtUp();
         return user;
     }
@@ -77,23 +56,12 @@ public record Superuser(String name, String secret) {
      * also counts as success. Nobody else changes the settings of a new cluster, so the conflict means that an earlier
      * attempt of this request was applied.
      */
-    private static boolean isStored(ReplaceSettingsRequest request, ManagedChannel channel) {
-        AdminStatus status = AdminGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(ConditionPoller.MAX.toMillis(), TimeUnit.MILLISECONDS)
-                .replaceSettings(request)
-                .getStatus();
-        if (status.getCode() != AdminCode.ADMIN_CODE_OK && !TRANSIENT.contains(status.getCode())) {
+    private static boolean isStored(ReplaceSettingsRequest request, LocalAdminClient admin) {
+        AdminStatus status = admin.send(stub -> stub.replaceSettings(request)).getStatus();
+        if (status.getCode() != AdminCode.ADMIN_CODE_OK && !LocalAdminClient.isTransient(status)) {
             throw new IllegalStateException("the first user was rejected: " + status.getMessage());
         }
         return status.getCode() == AdminCode.ADMIN_CODE_OK;
-    }
-
-    private static ClusterSecret secret(BrokerConfig config) {
-        try {
-            return ClusterSecret.load(config.secretFile());
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot read " + config.secretFile(), e);
-        }
     }
 
     /** Returns the name only, so that the secret is never logged. */

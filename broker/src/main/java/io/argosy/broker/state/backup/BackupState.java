@@ -13,7 +13,7 @@ import java.util.UUID;
  * An immutable value of the replicated backup state. Times are in epoch milliseconds.
  *
  * @param window how far back the backup must be restorable
- * @param sinceMillis when backup was enabled or reset, or the broker group was restored
+ * @param sinceMillis when backup was enabled, disabled or reset, or the broker group was restored; 0 if never
  * @param timeline the timeline that the leader writes; empty until the leader has begun one
  * @param parent the timeline before the current one, if there was one
  * @param gaps the most recent gaps, oldest first

@@ -4,6 +4,7 @@ import io.argosy.admin.ClusterConnectionConfig;
 import io.argosy.admin.CommandFailure;
 import io.argosy.admin.FileErrorText;
 import io.argosy.admin.format.TimeArgumentParser;
+import io.argosy.broker.restore.RestoreTimeParser;
 import io.argosy.cli.connection.CliEnvironment;
 import io.argosy.cli.connection.RootCommandOptions;
 import io.argosy.cli.profiles.LocalClusterProfile;
@@ -11,8 +12,10 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
 import io.argosy.console.WebConsoleServer;
+import io.argosy.embedded.DevBackup;
 import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
+import io.argosy.server.config.ConfigValueType;
 import io.argosy.server.process.ExitCode;
 import io.argosy.server.process.ServerStartException;
 import io.argosy.wire.name.ShellQuoting;
@@ -23,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
@@ -43,6 +47,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Runs a development cluster with one name server and three replicas in a single process.",
             "The data directory is kept between runs. Press Ctrl-C to stop the cluster.",
+            "The data directory also has a backup of the last day, which --restore-to uses.",
             "The command writes the profile 'dev', through which other commands find the cluster. To"
                     + " write no profile, set ARGOSY_PROFILE=none."
         },
@@ -52,6 +57,7 @@ public final class DevClusterCommand implements Runnable {
 
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
     private static final long POLL_MILLIS = 20;
+    private static final String RESTORE_EXAMPLES = "2026-01-31 12:00 Europe/Berlin, " + TimeArgumentParser.EXAMPLES;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // Set by picocli before run.
@@ -99,9 +105,16 @@ public final class DevClusterCommand implements Runnable {
     @Option(
             names = "--restore-to",
             paramLabel = "TIME",
-            description = "Undo everything after this time before the cluster starts, from the backup that 'argosy"
-                    + " backup enable' began. Examples: " + TimeArgumentParser.EXAMPLES)
+            description = "Undo everything after this time before the cluster starts, from the cluster's own backup."
+                    + " Examples: " + RESTORE_EXAMPLES)
     private @Nullable String restoreTo;
+
+    @Option(
+            names = "--backup-limit",
+            paramLabel = "SIZE",
+            defaultValue = "2GiB",
+            description = "Size above which the backup of a broker group is disabled (default: ${DEFAULT-VALUE})")
+    private String backupLimit = "2GiB";
 
     @Override
     public void run() {
@@ -111,10 +124,8 @@ public final class DevClusterCommand implements Runnable {
         CommandFailure.usageIf(
                 groups < 1 || groups > DevCluster.GROUPS_MAX, "--groups must be from 1 to " + DevCluster.GROUPS_MAX);
         groups = Math.max(groups, DevCluster.groupsIn(where));
-        Optional<Instant> restoreTime = Optional.ofNullable(restoreTo)
-                .map(text -> TimeArgumentParser.of(text)
-                        .orElseThrow(() -> CommandFailure.usage(
-                                "invalid --restore-to '" + text + "'; examples: " + TimeArgumentParser.EXAMPLES)));
+        Optional<Instant> restoreTime = Optional.ofNullable(restoreTo).map(DevClusterCommand::restoreTime);
+        long backupLimitBytes = backupLimitBytes();
         DevPorts ports;
         DevCluster cluster;
         try {
@@ -144,12 +155,39 @@ public final class DevClusterCommand implements Runnable {
                 Optional<LocalClusterProfile> profile = profile(cluster, where);
                 try (WebConsoleServer console = console(cluster, ports)) {
                     announce(cluster, took, console, profile);
-                    stopped.await();
+                    DevBackup backup = cluster.manageBackup(backupLimitBytes, this::say);
+                    try (backup) {
+                        stopped.await();
+                    }
                 }
             }
         } catch (InterruptedException e) {
             cluster.close();
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Accepts every time that {@code restore.to} accepts, and also the CLI's short forms such as {@code 10m}. */
+    static Instant restoreTime(String text) {
+        if (!RestoreTimeParser.isDateWithTime(text)) {
+            return TimeArgumentParser.of(text)
+                    .orElseThrow(() ->
+                            CommandFailure.usage("invalid --restore-to '" + text + "'; examples: " + RESTORE_EXAMPLES));
+        }
+        try {
+            return RestoreTimeParser.parse(text, ZoneId.systemDefault());
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage("invalid --restore-to: " + e.getMessage());
+        }
+    }
+
+    private long backupLimitBytes() {
+        try {
+            return ConfigValueType.bytes(0, Long.MAX_VALUE)
+                    .read(backupLimit.matches("\\d+") ? backupLimit + "B" : backupLimit);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(
+                    "invalid --backup-limit '" + backupLimit + "': it must be a size such as 500MiB or 10GiB");
         }
     }
 

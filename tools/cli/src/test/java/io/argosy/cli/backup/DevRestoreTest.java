@@ -12,25 +12,33 @@ import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.backup.StoredMessages.Place;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.Compression;
 import io.argosy.client.Producer;
+import io.argosy.embedded.DevBackup;
 import io.argosy.embedded.DevCluster;
+import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The restore behind {@code argosy dev --restore-to}. */
+/** The backup of {@code argosy dev}, and the restore behind {@code --restore-to}. */
 @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+@SuppressWarnings("try") // A DevBackup works in the background until it is closed.
 class DevRestoreTest {
 
     @TempDir
     private Path folder;
+
+    private final List<String> notes = new CopyOnWriteArrayList<>();
 
     @Test
     void aRestoreUndoesLaterSendsAndCanItselfBeUndone() throws IOException {
@@ -40,8 +48,8 @@ class DevRestoreTest {
         Instant second;
         try (DevCluster cluster = TestClusters.start(folder);
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
-                Producer producer = client.producer().build()) {
-            assertThat(Run.at(cluster, "backup", "enable").code()).isZero();
+                Producer producer = client.producer().build();
+                DevBackup unused = cluster.manageBackup(1L << 30, notes::add)) {
             await().until(() -> backup(cluster).hasNonNull("restorableFrom"));
             early = send(producer, "orders", "early-", 5);
             first = betweenRequests();
@@ -66,6 +74,36 @@ class DevRestoreTest {
         try (DevCluster cluster = TestClusters.start(folder);
                 ArgosyClient client = TestClusters.client(cluster.endpoints())) {
             assertThat(read(client, "orders")).isEqualTo(all);
+        }
+    }
+
+    @Test
+    void theBackupIsDisabledAtItsLimitAndThenStaysDisabled() throws IOException {
+        try (DevCluster cluster = TestClusters.start(folder, DevPorts::alone);
+                ArgosyClient client = TestClusters.client(cluster.endpoints());
+                Producer producer =
+                        client.producer().compression(Compression.NONE).build()) {
+            try (DevBackup unused = cluster.manageBackup(0, notes::add)) {
+                await().until(() -> !notes.isEmpty());
+                assertThat(notes).singleElement().asString().contains("g1 has no backup", "log is larger");
+                assertThat(folder.resolve("backup")).doesNotExist();
+            }
+            notes.clear();
+
+            try (DevBackup unused = cluster.manageBackup(16 << 20, notes::add)) {
+                await().until(() -> backup(cluster).hasNonNull("restorableFrom"));
+                assertThat(backup(cluster).get("windowMillis").asLong())
+                        .isEqualTo(Duration.ofDays(1).toMillis());
+                send(producer, "orders", "large-", 20, 1 << 20);
+                await().until(() -> !notes.isEmpty());
+                assertThat(notes).singleElement().asString().contains("disabled the backup of g1", "--backup-limit");
+            }
+
+            try (DevBackup unused = cluster.manageBackup(1L << 30, notes::add)) {
+                await().during(Duration.ofSeconds(2))
+                        .until(() -> backup(cluster).get("state").asText().equals("off"));
+                assertThat(Run.at(cluster, "audit", "list").out()).containsOnlyOnce("ENABLE");
+            }
         }
     }
 

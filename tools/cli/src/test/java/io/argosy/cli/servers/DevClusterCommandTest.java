@@ -2,14 +2,27 @@ package io.argosy.cli.servers;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@code argosy dev} prints. */
+/** The arguments and the output of {@code argosy dev}. */
 @Timeout(60)
 final class DevClusterCommandTest {
+
+    @Test
+    void restoreToAcceptsTheTimesOfTheConfigurationKeyAndRelativeOnes() {
+        Instant before = Instant.now();
+
+        assertThat(DevClusterCommand.restoreTime("2026-12-25 16:05 Asia/Shanghai"))
+                .isEqualTo("2026-12-25T08:05:00Z");
+        assertThat(DevClusterCommand.restoreTime("10m").plusSeconds(600)).isAfterOrEqualTo(before);
+        assertThatThrownBy(() -> DevClusterCommand.restoreTime("2026-10-25 02:30 Europe/Berlin"))
+                .hasMessageContainingAll("--restore-to", "ambiguous");
+    }
 
     @Test
     void aShellReadsTheExportLineAsItWasMeant() throws Exception {

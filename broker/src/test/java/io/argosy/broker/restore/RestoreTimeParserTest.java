@@ -1,4 +1,4 @@
-package io.argosy.broker;
+package io.argosy.broker.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -7,7 +7,7 @@ import java.time.ZoneId;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class RestoreConfigKeysTest {
+class RestoreTimeParserTest {
 
     private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
 
@@ -27,7 +27,7 @@ class RestoreConfigKeysTest {
                 "2026-12-25 16:05 Asia/Shanghai"
             })
     void commonSpellingsGiveTheSameTime(String text) {
-        assertThat(RestoreConfigKeys.parseTime(text, BERLIN)).isEqualTo("2026-12-25T08:05:00Z");
+        assertThat(RestoreTimeParser.parse(text, BERLIN)).isEqualTo("2026-12-25T08:05:00Z");
     }
 
     @ParameterizedTest
@@ -44,7 +44,7 @@ class RestoreConfigKeysTest {
             })
     void relativeIncompleteAndAmbiguousTimesAreRejected(String text) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> RestoreConfigKeys.parseTime(text, BERLIN))
+                .isThrownBy(() -> RestoreTimeParser.parse(text, BERLIN))
                 .withMessageContaining("'" + text + "'");
     }
 }
