@@ -201,7 +201,7 @@ final class BulkTransferWorker implements SteppedWorker {
     private BulkTransferMessages.Response answer(ReplicaId from, BulkTransferMessages.Request request) {
         long now = nanoClock.getAsLong();
         if (request instanceof BulkTransferMessages.OpenSnapshot) {
-            return source.open(now);
+            return source.open(nanoClock);
         }
         if (request instanceof BulkTransferMessages.ReadSnapshot read) {
             return source.read(read, now);

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,8 +56,14 @@ final class PeerSnapshotServer {
         return pinnedIndex;
     }
 
-    BulkTransferMessages.Response open(long nowNanos) {
-        if (current.isEmpty() || nowNanos - takenNanos > FRESH_NANOS) {
+    /**
+     * Offers a recent snapshot, or takes a new one.
+     *
+     * @param nanoClock read again after a snapshot was taken. Verifying a large state can take longer than a snapshot
+     *     is kept, so its age counts from then
+     */
+    BulkTransferMessages.Response open(LongSupplier nanoClock) {
+        if (current.isEmpty() || nanoClock.getAsLong() - takenNanos > FRESH_NANOS) {
             drop();
             if (!store.log().damage().isEmpty()) {
                 // A snapshot must contain the correct membership, and a corrupt entry may hide a membership change
@@ -66,7 +73,7 @@ final class PeerSnapshotServer {
                         "the log of this replica is corrupt: a replica with an intact log must be the leader");
             }
             try {
-                if (!take(nowNanos)) {
+                if (!take()) {
                     drop();
                     return new Rejected(Reason.LATER, "this replica has not applied any entry yet");
                 }
@@ -75,8 +82,9 @@ final class PeerSnapshotServer {
                 drop();
                 return new Rejected(Reason.LATER, "taking a snapshot failed: " + e.getMessage());
             }
+            takenNanos = nanoClock.getAsLong();
         }
-        usedNanos = nowNanos;
+        usedNanos = nanoClock.getAsLong();
         return new BulkTransferMessages.OpenedSnapshot(
                 id, current.orElseThrow().manifest().encode());
     }
@@ -85,7 +93,7 @@ final class PeerSnapshotServer {
      * Takes a snapshot of the state machine. Returns false if no entry has been applied yet, for example because this
      * replica's data directory was just replaced.
      */
-    private boolean take(long nowNanos) throws IOException {
+    private boolean take() throws IOException {
         // Block log trimming before taking the snapshot, because the term of the snapshot's last entry must still be in
         // the log afterwards.
         pinnedIndex = store.log().firstIndex();
@@ -97,7 +105,6 @@ final class PeerSnapshotServer {
         OutgoingSnapshot taken = store.offerSnapshot(index);
         current = Optional.of(taken);
         id++;
-        takenNanos = nowNanos;
         pinnedIndex = index;
         int files = taken.manifest().files().size();
         long bytes = taken.manifest().sizeBytes();

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -176,7 +178,7 @@ class SnapshotTest {
             ListMachine machine = new ListMachine();
             PeerSnapshotServer source = new PeerSnapshotServer(machine, store);
 
-            assertThat(source.open(1))
+            assertThat(source.open(() -> 1))
                     .isInstanceOfSatisfying(
                             BulkTransferMessages.Rejected.class,
                             refused -> assertThat(refused.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));
@@ -186,7 +188,30 @@ class SnapshotTest {
             store.log().append(List.of(first));
             store.log().sync();
             machine.apply(List.of(first));
-            assertThat(source.open(2)).isInstanceOf(BulkTransferMessages.OpenedSnapshot.class);
+            assertThat(source.open(() -> 2)).isInstanceOf(BulkTransferMessages.OpenedSnapshot.class);
+            source.drop();
+        }
+    }
+
+    @Test
+    void aSnapshotThatTookMinutesIsStillThereWhenThePeerAsksAgain() throws Exception {
+        try (DiskReplicaStore store = openedStore()) {
+            ListMachine machine = new ListMachine();
+            LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
+            store.log().append(List.of(first));
+            store.log().sync();
+            machine.apply(List.of(first));
+            PeerSnapshotServer source = new PeerSnapshotServer(machine, store);
+            // Five minutes pass between the start of the snapshot and its end, when it pins the log.
+            LongSupplier nanoClock = () -> source.pinnedIndex() == Long.MAX_VALUE ? 0 : TimeUnit.MINUTES.toNanos(5);
+            var taken = (BulkTransferMessages.OpenedSnapshot) source.open(nanoClock);
+
+            source.step(nanoClock.getAsLong());
+
+            assertThat(source.open(nanoClock))
+                    .isInstanceOfSatisfying(
+                            BulkTransferMessages.OpenedSnapshot.class,
+                            again -> assertThat(again.id()).isEqualTo(taken.id()));
             source.drop();
         }
     }
@@ -201,7 +226,7 @@ class SnapshotTest {
             store.restored(1);
             assertThat(store.log().damage()).isNotEmpty();
 
-            assertThat(new PeerSnapshotServer(machine, store).open(1))
+            assertThat(new PeerSnapshotServer(machine, store).open(() -> 1))
                     .isInstanceOfSatisfying(
                             BulkTransferMessages.Rejected.class,
                             refused -> assertThat(refused.reason()).isEqualTo(BulkTransferMessages.Reason.LATER));
