@@ -199,7 +199,7 @@ final class BrokerListenerWiring {
                         messages,
                         state.topics(),
                         state.queues(),
-                        new QueueReader(replica.messageLog, state.topics()),
+                        new QueueReader(replica.messageLog, state.topics(), state.saved()),
                         new DeliveredMessageEncoder(config.group()),
                         replica.clientLimits.responses(),
                         replica.quotas,

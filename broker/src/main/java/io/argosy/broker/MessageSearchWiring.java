@@ -44,7 +44,7 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
                 new MessageSearch.SearchSources(
                         state.topics(),
                         state.queues(),
-                        new QueueReader(replica.messageLog, state.topics()),
+                        new QueueReader(replica.messageLog, state.topics(), state.saved()),
                         state.pending()),
                 ground.nanoClock);
         explaining = new MessageHistoryExplainer(

@@ -170,7 +170,10 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                     List<Message> messages = new ArrayList<>();
                     if (found.hasQueue(queueId) && offset >= queues.minOffset(found.topicId(), queueId)) {
                         for (StoredMessage each : reader.read(
-                                        queues.locate(found.topicId(), queueId, offset, 1), Integer.MAX_VALUE)
+                                        found.topicId(),
+                                        queueId,
+                                        queues.locate(found.topicId(), queueId, offset, 1),
+                                        Integer.MAX_VALUE)
                                 .join()) {
                             messages.add(message(each.bytes(), queueId, each.offset(), each.timestampMillis()));
                         }

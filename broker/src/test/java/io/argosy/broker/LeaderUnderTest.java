@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.MonotonicScheduler;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatchPublisher;
 import io.argosy.broker.leader.publish.MessagePublisher;
@@ -14,7 +15,7 @@ import io.argosy.broker.leader.publish.PublishTopicResolver;
 import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
 import io.argosy.broker.leader.publish.WriteGate;
 import io.argosy.broker.leader.retention.LogCapacity;
-import io.argosy.broker.leader.retention.PreTrimPendingCopier;
+import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.leader.timer.DelayedMessageAdmission;
@@ -113,14 +114,31 @@ public final class LeaderUnderTest {
     }
 
     /** Does all its work on the calling thread. */
-    public PreTrimPendingCopier keeping() {
-        return new PreTrimPendingCopier(proposals, waiting, bodies, Runnable::run, clock);
+    public PreTrimCopier copier() {
+        MonotonicScheduler withoutDelay = new MonotonicScheduler() {
+            @Override
+            public long nanoTime() {
+                return 0;
+            }
+
+            @Override
+            public Handle schedule(long delayNanos, Runnable action) {
+                action.run();
+                return () -> {};
+            }
+        };
+        return new PreTrimCopier(proposals, state, messageLog, bodies, Runnable::run, withoutDelay, clock);
     }
 
     /** Returns the allocator of the reserve pool for a log of the given capacity. */
     public ReserveAllocator reserves(LogCapacity capacity, Predicate<String> expired) {
         return new ReserveAllocator(
-                raft, state, new TopicBacklogs(state, expired, () -> 0), capacity, topicId -> 0, () -> 0);
+                raft,
+                state,
+                new TopicBacklogs(state, expired, () -> 0),
+                capacity,
+                state.saved()::bytesOf,
+                state.saved()::totalBytes);
     }
 
     /** Commits and applies the command. */
@@ -202,8 +220,8 @@ public final class LeaderUnderTest {
 
     /** Everything that can be read from the queue. */
     public List<StoredMessage> messages(int topicId, int queueId) {
-        QueueReader reader = new QueueReader(messageLog, topics);
-        return reader.read(queues.locate(topicId, queueId, 0, Integer.MAX_VALUE), Long.MAX_VALUE)
+        QueueReader reader = new QueueReader(messageLog, topics, state.saved());
+        return reader.read(topicId, queueId, queues.locate(topicId, queueId, 0, Integer.MAX_VALUE), Long.MAX_VALUE)
                 .join();
     }
 

@@ -46,6 +46,7 @@ public final class SingleNodeRaft extends LoneRaft {
     public SingleNodeRaft(StateMachine stateMachine, List<LogEntry> log) {
         this.stateMachine = stateMachine;
         entries.addAll(log);
+        firstIndex = log.isEmpty() ? firstIndex : log.get(0).index();
         List<LogEntry> replay = log.stream()
                 .filter(entry -> entry.index() > stateMachine.durableAppliedIndex())
                 .toList();

@@ -144,7 +144,8 @@ final class StoppedReplica implements AutoCloseable {
             replicated.machine().apply(rest);
         }
         List<String> lines = new ArrayList<>();
-        QueueReader reader = new QueueReader(new MessageLog(() -> new StoredLog(store.log())), replicated.topics());
+        QueueReader reader = new QueueReader(
+                new MessageLog(() -> new StoredLog(store.log())), replicated.topics(), replicated.saved());
         for (TopicView topic : replicated.topics().all()) {
             lines.add("topic " + topic.name() + " id " + topic.topicId() + " queues " + topic.queueCount()
                     + " retention " + topic.retention());
@@ -202,13 +203,15 @@ final class StoppedReplica implements AutoCloseable {
                 + " to " + queues.maxOffset(topic.topicId(), queueId));
         List<ConsecutiveMessageRange> here = new ArrayList<>();
         for (ConsecutiveMessageRange run : queues.locate(topic.topicId(), queueId, 0, Integer.MAX_VALUE)) {
-            if (run.logIndex() >= store.log().firstIndex()) {
+            if (run.logIndex() >= store.log().firstIndex()
+                    || replicated.saved().contains(topic.topicId(), queueId, run.baseOffset())) {
                 here.add(run);
             } else { // after a snapshot, until the older log is fetched
                 lines.add("only others have " + topic.name() + "/" + queueId + " " + run);
             }
         }
-        for (StoredMessage message : reader.read(here, Long.MAX_VALUE).join()) {
+        for (StoredMessage message :
+                reader.read(topic.topicId(), queueId, here, Long.MAX_VALUE).join()) {
             lines.add("message " + topic.name() + "/" + queueId + "/" + message.offset() + " entry "
                     + message.logIndex() + "." + message.ordinal() + " at " + message.timestampMillis() + " "
                     + describe(message));

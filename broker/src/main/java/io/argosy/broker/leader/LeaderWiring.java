@@ -43,7 +43,7 @@ import io.argosy.broker.leader.remoting.RemotingGroupCoordinator;
 import io.argosy.broker.leader.remoting.RemotingGroupRegistry;
 import io.argosy.broker.leader.retention.DeletedResourcePurger;
 import io.argosy.broker.leader.retention.LogRetention;
-import io.argosy.broker.leader.retention.PreTrimPendingCopier;
+import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.retention.TopicAtRisk;
@@ -205,7 +205,7 @@ public final class LeaderWiring {
                         ConsumeConfig.DEFAULT.withAutoCreateTopics(
                                 dependencies.topicDefaults.autoCreate().enabled()),
                         state.queues(),
-                        new QueueReader(dependencies.log, state.topics()),
+                        new QueueReader(dependencies.log, state.topics(), state.saved()),
                         dependencies.loops.loop("consume")));
         members = new RemotingGroupCoordinator(uses, leadership, dependencies.timers);
         service.yieldToRemoting(members::reads);
@@ -241,7 +241,13 @@ public final class LeaderWiring {
         deletedUnread = new UnreadDeletionMonitor(
                 state.progress(), state.topics(), state.queues(), state.queues()::trims, dependencies.nanoClock);
         bodies = new PendingMessageReader(state.pending(), dependencies.log);
-        reserves = new ReserveAllocator(node, state, backlogs, dependencies.retention.room(), topicId -> 0, () -> 0);
+        reserves = new ReserveAllocator(
+                node,
+                state,
+                backlogs,
+                dependencies.retention.room(),
+                state.saved()::bytesOf,
+                state.saved()::totalBytes);
         retention = new LogRetention(
                 node,
                 dependencies.log,
@@ -250,7 +256,14 @@ public final class LeaderWiring {
                 reserves,
                 deletedUnread,
                 service::expire,
-                new PreTrimPendingCopier(proposer, state.pending(), bodies, dependencies.loops.workers(), clock),
+                new PreTrimCopier(
+                        proposer,
+                        state,
+                        dependencies.log,
+                        bodies,
+                        dependencies.loops.workers(),
+                        dependencies.timers,
+                        clock),
                 dependencies.retention,
                 clock);
         archiver = lifecycle.add(

@@ -12,6 +12,7 @@ import io.argosy.broker.state.queue.PublishApplier;
 import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.release.ConditionalEnqueueApplier;
 import io.argosy.broker.state.restore.RestoreApplier;
+import io.argosy.broker.state.saved.SavedMessageTable;
 import io.argosy.broker.state.settings.ClusterSettingsApplier;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.store.StateStore;
@@ -37,6 +38,10 @@ public record ReplicatedState(
         ConsumerMetadataTable consumers,
         BackupTable backup,
         RestoreApplier restores) {
+
+    public SavedMessageTable saved() {
+        return queues.saved();
+    }
 
     /** Creates all appliers and loads their persisted state from the store. */
     public static ReplicatedState of(StateStore store) {

@@ -78,7 +78,7 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             @Override
             public CompletableFuture<List<StoredMessage>> read(
                     int topicId, int queueId, long offset, int messagesMax, long bytesMax) {
-                return reader.read(index.locate(topicId, queueId, offset, messagesMax), bytesMax);
+                return reader.read(topicId, queueId, index.locate(topicId, queueId, offset, messagesMax), bytesMax);
             }
         };
     }

@@ -8,6 +8,7 @@ import io.argosy.broker.state.backup.BackupTable;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.queue.QueueIndex;
+import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.store.BrokerStateMachine;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicTable.RetentionRange;
@@ -22,6 +23,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,7 +59,7 @@ public final class LogRetention {
     private static final double ONE_TRIM_MAX = 0.5;
 
     /**
-     * Before old log entries are deleted, their delayed and uncommitted transactional messages are copied to the state
+     * Before old log entries are deleted, the messages that must survive are copied to the state
      * store. This limits the bytes copied per deletion, as a fraction of the maximum log size. The copies are
      * replicated through the log, so the log grows before it shrinks.
      */
@@ -66,6 +69,9 @@ public final class LogRetention {
 
     /** The fraction of its maximum size by which the log may grow before another retention check is triggered. */
     private static final double CHECK_SHARE = 0.01;
+
+    /** The interval at which saved messages that were read or have expired are released, while no trim is due. */
+    private static final long RELEASE_INTERVAL_MILLIS = 5000;
 
     private static final int PROBE_BYTES = 64 << 10;
 
@@ -80,7 +86,8 @@ public final class LogRetention {
     private final LogSpaceGate gate;
     private final UnackedTrimLossFinder attempted;
     private final PreTrimHook lastChance;
-    private final PreTrimPendingCopier keeping;
+    private final PreTrimCopier copier;
+    private final SavedMessageReleaser releaser;
     private final UnreadDeletionMonitor deletedUnread;
     private final RetentionConfig config;
     private final InstantSource clock;
@@ -88,7 +95,7 @@ public final class LogRetention {
     private volatile boolean proposing;
     private volatile boolean waitingForBackup;
     /**
-     * Whether the last deletion of old log entries stopped early. It stops at delayed or uncommitted transactional
+     * Whether the last deletion of old log entries stopped early. It stops at
      * messages that are not yet copied to the state store. The next retention check then continues it, even if no other
      * deletion is due.
      */
@@ -108,6 +115,7 @@ public final class LogRetention {
     private boolean dropping;
     private long droppedUpTo;
     private long nextAgeCheckMillis;
+    private long releasedAtMillis;
 
     /**
      * Creates the retention logic of one replica.
@@ -115,7 +123,7 @@ public final class LogRetention {
      * @param reserves decides which unread messages survive a trim by size
      * @param lastChance runs before a log trim, to dead-letter the delivered but unacknowledged messages that it would
      *     delete
-     * @param keeping runs before a log trim, to copy delayed and uncommitted transactional messages to the state store
+     * @param copier runs before a log trim, to copy the messages that must survive it to the state store
      */
     public LogRetention(
             RaftNode raft,
@@ -125,7 +133,7 @@ public final class LogRetention {
             ReserveAllocator reserves,
             UnreadDeletionMonitor deletedUnread,
             PreTrimHook lastChance,
-            PreTrimPendingCopier keeping,
+            PreTrimCopier copier,
             RetentionConfig config,
             InstantSource clock) {
         this.raft = raft;
@@ -136,10 +144,12 @@ public final class LogRetention {
         this.topics = state.topics();
         this.backup = state.backup();
         this.reserves = reserves;
-        this.gate = new LogSpaceGate(raft, config);
+        this.gate = new LogSpaceGate(raft, config, copier::problem);
         this.attempted = new UnackedTrimLossFinder(state.progress(), queues);
         this.lastChance = lastChance;
-        this.keeping = keeping;
+        this.copier = copier;
+        this.releaser = new SavedMessageReleaser(
+                proposals, state, lastChance, () -> gate.closed().isPresent(), copier.workers(), clock);
         this.deletedUnread = deletedUnread;
         this.config = config;
         this.clock = clock;
@@ -260,11 +270,17 @@ public final class LogRetention {
         boolean ageIsDue = now >= nextAgeCheckMillis;
         BackupState backedUp = backup.current();
         long archivedIndex = backedUp.mode().isArchiving() ? backedUp.progress().archivedIndex() : Long.MAX_VALUE;
+        // List the saved queues before the backlogs are measured, so that no measurement is older than what it
+        // releases.
+        List<SavedQueue> saved = queues.saved().queues();
         long bySize = 0;
+        Optional<SizeTrim> sizeTrim = Optional.empty();
         if (share >= config.trimShare()) {
             long wanted = bySize(status, share, logBytesMax);
             waitingForBackup = wanted > archivedIndex;
-            bySize = withoutUnread(share >= config.trimHardShare() ? wanted : Math.min(wanted, archivedIndex), share);
+            sizeTrim = Optional.of(
+                    plan(share >= config.trimHardShare() ? wanted : Math.min(wanted, archivedIndex), share));
+            bySize = sizeTrim.get().upToIndex;
         }
         long byAge = ageIsDue || stoppedShort ? Math.min(byAge(status, now), archivedIndex) : 0;
         stoppedShort = false;
@@ -280,19 +296,42 @@ public final class LogRetention {
                 && topics.retentions(now)
                         .filter(range -> !range.shortest().equals(range.longest()))
                         .isPresent();
-        if (bounded > queues.trimIndex()) {
-            proposing = true;
-            long keptBytesMax = Math.min(KEPT_BYTES_MAX, (long) (KEPT_SHARE_MAX * logBytesMax));
-            keeping.keep(queues.trimIndex() + 1, bounded, keptBytesMax, upToIndex -> {
-                stoppedShort = upToIndex < bounded;
-                if (upToIndex > queues.trimIndex() || floorsMove) {
-                    propose(now, upToIndex, share);
-                } else {
-                    proposing = false;
-                }
-            });
-        } else if (floorsMove) {
-            propose(now, queues.trimIndex(), share);
+        boolean trims = bounded > queues.trimIndex();
+        boolean releases =
+                !saved.isEmpty() && (trims || ageIsDue || Math.abs(now - releasedAtMillis) >= RELEASE_INTERVAL_MILLIS);
+        if (!trims && !floorsMove && !releases) {
+            return;
+        }
+        // Only a trim by size deletes messages that have not expired, so only that one saves or drops unread messages.
+        Optional<TrimPlan> plan =
+                bySize > Math.max(byAge, queues.trimIndex()) ? sizeTrim.map(SizeTrim::plan) : Optional.empty();
+        long copyBytesMax = Math.min(KEPT_BYTES_MAX, (long) (KEPT_SHARE_MAX * logBytesMax));
+        LongConsumer trim = upToIndex -> {
+            stoppedShort = upToIndex < bounded;
+            if (upToIndex > queues.trimIndex() || floorsMove) {
+                propose(now, upToIndex, share);
+            } else {
+                proposing = false;
+            }
+        };
+        Consumer<Boolean> copy = released -> {
+            if (released && trims) {
+                copier.copy(bounded, plan.map(TrimPlan::toSave).orElse(List.of()), copyBytesMax, trim);
+            } else {
+                trim.accept(queues.trimIndex());
+            }
+        };
+        proposing = true;
+        if (releases) {
+            releasedAtMillis = now;
+            ReserveAllocation allocation = sizeTrim.map(SizeTrim::allocation).orElseGet(reserves::refresh);
+            releaser.release(
+                    saved,
+                    allocation.backlogs(),
+                    topicId -> plan.isEmpty() || plan.get().keepsSaved(topicId),
+                    copy);
+        } else {
+            copy.accept(true);
         }
     }
 
@@ -311,18 +350,22 @@ public final class LogRetention {
         return raft.status().logBytes() < status.logBytes() ? 0 : index;
     }
 
+    /** A trim by size: how far it may go, and the measurement and plan on which that is based. */
+    private record SizeTrim(long upToIndex, ReserveAllocation allocation, TrimPlan plan) {}
+
     /**
-     * Limits the deletion of old log entries, so that topics that must keep unread messages lose none. Returns the
-     * lowered index. The topics that block the deletion start to reject sends.
+     * Plans a trim by size. It ends before the unread messages that may be neither deleted nor saved, and the topics of
+     * those messages start to reject sends.
      */
-    private long withoutUnread(long upToIndex, double share) {
+    private SizeTrim plan(long wantedIndex, double share) {
         ReserveAllocation allocation = reserves.refresh();
-        List<TopicBacklog> blockers =
-                allocation.planTrim(Math.max(upToIndex, queues.trimIndex())).blockers();
+        TrimPlan plan = allocation.planTrim(Math.max(wantedIndex, queues.trimIndex()));
+        List<TopicBacklog> blockers = plan.blockers();
         gate.trimPlanned(blockers, allocation.reservedBytes() > 0, share);
-        return blockers.isEmpty()
-                ? upToIndex
-                : Math.min(upToIndex, blockers.get(0).oldestUnreadLogIndex() - 1);
+        long upToIndex = blockers.isEmpty()
+                ? wantedIndex
+                : Math.min(wantedIndex, blockers.get(0).oldestUnreadLogIndex() - 1);
+        return new SizeTrim(upToIndex, allocation, plan);
     }
 
     private void propose(long nowMillis, long upToIndex, double share) {

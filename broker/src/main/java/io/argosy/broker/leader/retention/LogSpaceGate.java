@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +35,7 @@ public final class LogSpaceGate implements WriteGate {
 
     private final RaftNode raft;
     private final RetentionConfig config;
+    private final Supplier<Optional<String>> trimProblem;
 
     private volatile double logUsed;
     private volatile Optional<String> logFull = Optional.empty();
@@ -42,14 +44,20 @@ public final class LogSpaceGate implements WriteGate {
     /** The error text for topics without a reserve; empty while they accept messages. */
     private volatile Optional<String> reservedOnly = Optional.empty();
 
-    LogSpaceGate(RaftNode raft, RetentionConfig config) {
+    /** @param trimProblem tells why a trim cannot go on, if it has to copy a message that cannot be read */
+    LogSpaceGate(RaftNode raft, RetentionConfig config, Supplier<Optional<String>> trimProblem) {
+        this.trimProblem = trimProblem;
         this.raft = raft;
         this.config = config;
     }
 
     @Override
     public Optional<String> closed() {
-        return logFull.map(this::withOldestBlocker);
+        return logFull.map(this::withOldestBlocker)
+                .map(reason -> trimProblem
+                        .get()
+                        .map(problem -> reason + "; " + problem)
+                        .orElse(reason));
     }
 
     @Override

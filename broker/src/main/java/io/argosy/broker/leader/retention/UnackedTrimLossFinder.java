@@ -22,6 +22,17 @@ record UnackedTrimLossFinder(ConsumerGroupViews groups, QueueIndex queues) {
      * @return for each affected consumer group and queue, the first offset that survives the trim
      */
     Map<GroupQueueKey, Long> deletedBy(long upToIndex, long timeMillis) {
+        return deletedBelow((topicId, queueId) -> queues.minOffsetAfterTrim(topicId, queueId, upToIndex, timeMillis));
+    }
+
+    /** Gives the first offset of a queue that survives a deletion. */
+    @FunctionalInterface
+    interface FirstSurvivor {
+        long of(int topicId, int queueId);
+    }
+
+    /** Finds the queues as {@link #deletedBy} does, for any deletion of the oldest messages. */
+    Map<GroupQueueKey, Long> deletedBelow(FirstSurvivor survivor) {
         Map<Queue, Long> staying = new HashMap<>();
         Map<GroupQueueKey, Long> found = new HashMap<>();
         for (String group : groups.groups()) {
@@ -29,8 +40,7 @@ record UnackedTrimLossFinder(ConsumerGroupViews groups, QueueIndex queues) {
                     .flatMap(views -> views.stream().filter(queue -> queue.inFlight() > 0))
                     .toList()) {
                 long stays = staying.computeIfAbsent(
-                        new Queue(view.topicId(), view.queueId()),
-                        queue -> queues.minOffsetAfterTrim(queue.topicId, queue.queueId, upToIndex, timeMillis));
+                        new Queue(view.topicId(), view.queueId()), queue -> survivor.of(queue.topicId, queue.queueId));
                 if (stays > view.base()) {
                     found.put(new GroupQueueKey(group, view.topicId(), view.queueId()), stays);
                 }

@@ -68,7 +68,7 @@ public final class MessageSearch {
     private final SearchSources stored;
     private final LongSupplier nanoClock;
     private final EntryMessageExtractor messages;
-    private final TrimmedPendingSearch olderWaiting;
+    private final TrimmedMessageSearch trimmed;
     private final TopicMessagePager topicPages;
 
     public MessageSearch(
@@ -79,8 +79,9 @@ public final class MessageSearch {
         this.stored = stored;
         this.nanoClock = nanoClock;
         this.messages = new EntryMessageExtractor(stored.topics);
-        this.olderWaiting = new TrimmedPendingSearch(stored.waiting);
         this.topicPages = new TopicMessagePager(stored.queues, stored.reader);
+        this.trimmed = new TrimmedMessageSearch(
+                new TrimmedPendingSearch(stored.waiting), new SavedMessageSearch(stored.queues, topicPages));
     }
 
     /**
@@ -140,8 +141,8 @@ public final class MessageSearch {
     }
 
     /**
-     * Visits the matching messages between two log positions, in either direction. This includes delayed and
-     * uncommitted transactional messages that only the state store still has.
+     * Visits the matching messages between two log positions, in either direction. This includes the messages
+     * that only the state store still has.
      *
      * @param visitor returns false to stop the search
      * @return the position at which to resume if the search reached its time or byte limit
@@ -168,7 +169,7 @@ public final class MessageSearch {
             }
             Optional<SearchPosition> rest = inLog
                     ? search.messages(messages, matcher, begin, end, noting)
-                    : olderWaiting.messages(matcher, begin, end, search::isOver, noting);
+                    : trimmed.messages(matcher, begin, end, search::isOver, noting);
             if (rest.isPresent() || enough[0]) {
                 return rest;
             }

@@ -16,6 +16,11 @@ interface SearchMatcher {
     /** Returns whether a log range may contain a match, according to its Bloom filter. */
     boolean mayBeIn(SearchIndexFiles.FilterData part);
 
+    /** Returns whether the topic may contain a match. */
+    default boolean mayBeInTopic(int topicId) {
+        return true;
+    }
+
     /** Returns whether the serialized message, which belongs to the given topic, matches. */
     boolean matches(ByteBuffer bytes, int position, int length, int topicId);
 
@@ -63,6 +68,11 @@ interface SearchMatcher {
             @Override
             public boolean mayBeIn(SearchIndexFiles.FilterData part) {
                 return part.mayHaveAny(part.keysByTopic() ? olderMarks : mark);
+            }
+
+            @Override
+            public boolean mayBeInTopic(int topicId) {
+                return topicIds.contains(topicId);
             }
 
             @Override

@@ -54,7 +54,8 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         Optional<SearchPosition> rest = Optional.empty();
         while (!heads.isEmpty() && !page.isFull() && rest.isEmpty()) {
             QueueHead head = heads.remove();
-            List<StoredMessage> messages = read(few(head.run, query), query.newestFirst());
+            List<StoredMessage> messages =
+                    read(query.topicId(), head.queueId, few(head.run, query), query.newestFirst());
             for (StoredMessage message : messages) {
                 bytes += message.bytes().remaining();
                 if (!page.isFull()) {
@@ -74,7 +75,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
      * Returns the queue offset at which to continue after reading a range of consecutive messages. Skips the whole
      * range if none of its messages was readable.
      */
-    private static long following(ConsecutiveMessageRange run, List<StoredMessage> read, boolean newestFirst) {
+    static long following(ConsecutiveMessageRange run, List<StoredMessage> read, boolean newestFirst) {
         if (read.isEmpty()) {
             return newestFirst ? run.baseOffset() : run.endOffset();
         }
@@ -113,17 +114,18 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
      * Reads a range of consecutive messages, newest first if requested. Omits messages that were just deleted or are
      * corrupt on this replica.
      */
-    private List<StoredMessage> read(ConsecutiveMessageRange run, boolean newestFirst) {
-        List<StoredMessage> messages = new ArrayList<>(reader.read(List.of(run), SearchPageBuilder.BYTES_MAX)
-                .exceptionally(TopicMessagePager::nothingIfMissing)
-                .join());
+    List<StoredMessage> read(int topicId, int queueId, ConsecutiveMessageRange run, boolean newestFirst) {
+        List<StoredMessage> messages =
+                new ArrayList<>(reader.read(topicId, queueId, List.of(run), SearchPageBuilder.BYTES_MAX)
+                        .exceptionally(TopicMessagePager::nothingIfMissing)
+                        .join());
         if (!newestFirst || messages.isEmpty()) {
             return messages;
         }
         if (messages.size() < run.count() && run.count() > 1) {
             // The messages did not all fit into one read. Read only the second half, because the newest messages are
             // needed first.
-            return read(run.between(run.baseOffset() + run.count() / 2, run.endOffset()), true);
+            return read(topicId, queueId, run.between(run.baseOffset() + run.count() / 2, run.endOffset()), true);
         }
         Collections.reverse(messages);
         return messages;

@@ -15,6 +15,8 @@ import io.argosy.broker.leader.quota.UserQuota.Exhaustion;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.protocol.rocketmq.ErrorStatusMapper;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.SavedRowCursor;
+import io.argosy.broker.state.saved.SavedRow;
 import io.argosy.broker.state.store.StoreClosedException;
 import io.argosy.proto.v1.FetchRequest;
 import io.argosy.proto.v2.Code;
@@ -471,15 +473,22 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         var answer = new OutboundFetchResponse.Builder(caller.fullName(ask.getTopic()), group(ask));
         FetchDiskReader disk = new FetchDiskReader(
                 runs, fetching.sharedEntries(), indexes -> reader.readScattered(indexes, fetching.readBuffer()));
+        SavedRowCursor saved = new SavedRowCursor(
+                fetching.leading().state().saved(), cursor.topicId(), ask.getQueueId(), runs, bytesMax);
         boolean fromDisk = false;
         while (answer.runs() < runs.size() && (answer.isEmpty() || answer.payloadBytes() < bytesMax)) {
             ConsecutiveMessageRange run = runs.get(answer.runs());
             Optional<LogEntry> entry = reader.cached(run.logIndex());
+            Optional<SavedRow> row = Optional.empty();
             if (entry.isEmpty() && onDisk) {
                 fromDisk = true;
-                entry = disk.entryOf(answer.runs());
+                row = saved.rowOf(run);
+                entry = row.isPresent() ? Optional.empty() : disk.entryOf(answer.runs());
             }
-            if (entry.isEmpty() || !answer.add(run, entry.get(), bytesMax)) {
+            boolean added = row.isPresent()
+                    ? answer.add(run, row.get().payload(), bytesMax)
+                    : entry.isPresent() && answer.add(run, entry.get(), bytesMax);
+            if (!added) {
                 break;
             }
         }

@@ -4,15 +4,16 @@ import com.google.protobuf.CodedOutputStream;
 import io.argosy.broker.api.BatchLocatorApi.Bounds;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
-import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.message.CompactBatchExpander;
 import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.proto.v1.FetchResponse;
 import io.argosy.proto.v1.Run;
 import io.argosy.proto.v2.Code;
+import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.grpc.DrainableMessageStream;
@@ -97,19 +98,24 @@ final class OutboundFetchResponse {
          * always added.
          */
         boolean add(ConsecutiveMessageRange run, LogEntry stored, int bytesMax) {
-            if (Command.kindOf(stored.payload()) == Command.Kind.PUBLISH_MULTI) {
-                PublishMultiQueue.Part part = PublishMultiQueue.partWith(stored.payload(), run.firstOrdinal());
-                if (!fits(part.batch().sizeBytes(), bytesMax)) {
-                    return false;
-                }
-                // Copy the batch. A view would keep the whole log entry in memory, although only the batch counts
-                // against the memory limit.
-                ByteBuffer batch = ByteBuffer.allocate(part.batch().sizeBytes())
-                        .put(part.batch().bytes())
-                        .flip();
-                append(run, withPayload(stored, batch), run.firstOrdinal() - part.firstOrdinal());
-                return true;
+            if (Command.kindOf(stored.payload()) != Command.Kind.PUBLISH_MULTI) {
+                return add(run, stored, run.firstOrdinal(), bytesMax);
             }
+            // Copy the batch. A view would keep the whole log entry in memory, although only the batch counts against
+            // the memory limit.
+            return add(
+                    run, MessagePayload.of(stored.payload(), run.firstOrdinal()).copy(), bytesMax);
+        }
+
+        /** Adds a run as the other {@code add} does, from a command that holds only a part of the run's log entry. */
+        boolean add(ConsecutiveMessageRange run, MessagePayload part, int bytesMax) {
+            // A response contains only the payload of an entry, so the term does not matter.
+            LogEntry entry = LogEntry.of(run.logIndex(), 0, EntryType.COMMAND, part.bytes());
+            return add(run, entry, run.firstOrdinal() - part.firstOrdinal(), bytesMax);
+        }
+
+        /** @param first the position of the run's first message among the messages of {@code stored} */
+        private boolean add(ConsecutiveMessageRange run, LogEntry stored, int first, int bytesMax) {
             if (!fits(stored.payloadBytes(), bytesMax)) {
                 return false;
             }
@@ -117,11 +123,11 @@ final class OutboundFetchResponse {
                     && !ConditionalEnqueue.targetGroupOf(stored.payload())
                             .orElse(group)
                             .equals(group);
-            LogEntry entry = skipped ? withPayload(stored, ByteBuffer.allocate(0)) : readable(run, stored);
+            LogEntry entry = skipped ? withPayload(stored, ByteBuffer.allocate(0)) : readable(run, stored, first);
             // The client normally skips the messages that precede its offset in a batch. If the broker has rebuilt the
             // batch, the first message is already the one to deliver, so there is nothing to skip.
             boolean isCut = skipped || (entry != stored && Command.kindOf(entry.payload()) == Command.Kind.PUBLISH);
-            append(run, entry, isCut ? 0 : run.firstOrdinal());
+            append(run, entry, isCut ? 0 : first);
             return true;
         }
 
@@ -169,7 +175,7 @@ final class OutboundFetchResponse {
          * Converts a log entry, if necessary, to a format that clients can decode: a publish command with the messages
          * of one queue.
          */
-        private LogEntry readable(ConsecutiveMessageRange run, LogEntry entry) {
+        private LogEntry readable(ConsecutiveMessageRange run, LogEntry entry, int first) {
             ByteBuffer payload = entry.payload();
             if (Command.kindOf(payload) == Command.Kind.RELEASE_COMPACT) {
                 ByteBuffer batch = ReleasePendingBatch.decode(payload).batch().withoutTimes();
@@ -177,13 +183,14 @@ final class OutboundFetchResponse {
             }
             if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT
                     && CompactBatch.of(payload).hasGroups()) {
-                return withPayload(entry, singly(run, CompactBatch.of(payload)).encode());
+                return withPayload(
+                        entry, singly(run, CompactBatch.of(payload), first).encode());
             }
             if (Command.kindOf(payload) != Command.Kind.RELEASE) {
                 return entry;
             }
             PublishBatch messages =
-                    PublishBatch.of(ConditionalEnqueue.publishPayload(payload)).part(run.firstOrdinal(), run.count());
+                    PublishBatch.of(ConditionalEnqueue.publishPayload(payload)).part(first, run.count());
             return withPayload(entry, messages.encode());
         }
 
@@ -191,14 +198,14 @@ final class OutboundFetchResponse {
          * Expands a compact batch (the batch format of the Argosy client) into individually encoded messages. Clients
          * cannot read FIFO message groups from the compact format.
          */
-        private PublishBatch singly(ConsecutiveMessageRange run, CompactBatch batch) {
+        private PublishBatch singly(ConsecutiveMessageRange run, CompactBatch batch, int first) {
             // Decompression cannot fail, because the leader verified the message bodies before it stored the batch.
             CompactBatchExpander expansion =
                     new CompactBatchExpander(batch, batch.openBodies().orElseThrow(), topic);
             List<ByteBuffer> messages = new ArrayList<>(run.count());
             int bytes = 0;
             for (int i = 0; i < run.count(); i++) {
-                messages.add(expansion.message(run.firstOrdinal() + i));
+                messages.add(expansion.message(first + i));
                 bytes += messages.get(i).remaining();
             }
             PublishBatch.Builder singles = new PublishBatch.Builder(

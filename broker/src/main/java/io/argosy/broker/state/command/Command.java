@@ -101,7 +101,11 @@ public interface Command {
          * receipt handles, and IDs of delayed or transactional messages, after that point. This command invalidates
          * them.
          */
-        RESTORED(31);
+        RESTORED(31),
+        /** Copies unread messages into the state store, so that their log entries can be deleted. */
+        SAVE(32),
+        /** Deletes messages that {@link #SAVE} has copied. */
+        RELEASE_SAVED(33);
 
         private final byte code;
 

@@ -231,6 +231,22 @@
  * continuedTimeline    18         16  absent for a copy
  * </pre>
  *
+ * SAVE ({@link io.argosy.broker.state.command.SaveMessages}), from feature level 16 on:
+ *
+ * <pre>
+ * count                10          4
+ * queues               14             each: topicId (4), queueId (4), first offset (8), log index of the first
+ *                                     message (8) and of the next unsaved one (8), rows (4); then for each row:
+ *                                     messages (2), first ordinal (2), length (4), a command with the messages
+ * </pre>
+ *
+ * RELEASE_SAVED ({@link io.argosy.broker.state.command.ReleaseSavedMessages}), from feature level 16 on:
+ *
+ * <pre>
+ * count                10          4
+ * releases             14 32 * count  each: topicId (4), queueId (4), from offset (8), to offset (8), bytes (8)
+ * </pre>
+ *
  * PUBLISH_COMPACT is laid out in {@code io.argosy.wire.batch}; CONSUME, DELETE_GROUP and FORGET_TOPIC are laid out in
  * {@code io.argosy.broker.state.group}.
  */

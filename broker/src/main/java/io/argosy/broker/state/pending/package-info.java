@@ -25,7 +25,7 @@
  * (delivery times too far apart, or some duplicates), or after KEEP has copied it ahead of a trim. The log is never
  * trimmed past an entry that holds a pending message (docs/adr/0026).
  *
- * <p>The keys are in {@code META}, whose other keys are ASCII names. All numbers are big endian.
+ * <p>The keys are in {@code META}, whose other keys are ASCII names or begin with 7. All numbers are big endian.
  * <pre>
  * 1, ticket (8)                     the row of a message
  * 2, time (8), ticket (8)           empty; time: when the message is due, or its outcome record expires

@@ -1,7 +1,11 @@
 package io.argosy.broker.state.queue;
 
 import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ReleaseSavedMessages;
+import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.saved.SavedMessageTable;
+import io.argosy.broker.state.saved.SavedQueue;
 import io.argosy.broker.state.store.CommandApplier;
 import io.argosy.broker.state.store.StateStore;
 import io.argosy.broker.state.store.StateStore.Family;
@@ -36,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Deleting old messages (a trim) only updates one log position for all queues. That position is stored in
  * {@link Family#META} under {@code trim}: log index (8 bytes), time (8 bytes). A queue's minimum offset is derived from
  * it on demand. The keys of trimmed messages are deleted incrementally afterwards. Each queue's last key is kept,
- * because it determines the queue's next offset.
+ * because it determines the queue's next offset. Messages in the {@link SavedMessageTable} survive a trim.
  */
 public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
@@ -45,6 +49,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private final StateStore store;
     private final TopicTable topics;
+    private final SavedMessageTable saved;
     private final List<QueueAppendListener> listeners = new CopyOnWriteArrayList<>();
 
     private volatile @Nullable TopicOffsets[] byTopicId = new @Nullable TopicOffsets[16];
@@ -73,8 +78,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private final QueueIndexCleaner sweep = new QueueIndexCleaner(this::isTrimmed);
 
     /**
-     * The boundary of a trim (a deletion of old messages). Messages up to the log index are deleted, as are messages
-     * that exceeded their topic's retention at the given time.
+     * The boundary of a trim (a deletion of old messages). Messages up to the log index are deleted unless they are
+     * saved. Messages that exceeded their topic's retention at the given time are always deleted.
      */
     private record TrimPoint(long logIndex, long timeMillis, long generation) {}
 
@@ -86,6 +91,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     QueueIndex(StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits bufferLimits) {
         this.store = store;
         this.topics = topics;
+        this.saved = new SavedMessageTable(store);
         this.bufferLimits = bufferLimits;
         this.buffer = storedBuffer(store, topics, bufferLimits, pending);
         this.trim = storedTrim(store, 1);
@@ -146,6 +152,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     // The following methods may be called on any thread.
 
+    /** Returns the messages that were copied into the state store, so that they survive a trim. */
+    public SavedMessageTable saved() {
+        return saved;
+    }
+
     /** Returns whether no message expires by age at the given time; see {@link #suspendExpiryWhile}. */
     public boolean isExpirySuspended(long millis) {
         return expirySuspended.test(millis);
@@ -204,7 +215,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /**
      * Predicts the queue's minimum offset after a retention run. The run would delete the log up to the given index,
-     * and all messages that are expired at the given time.
+     * except for the messages that are saved now, and all messages that are expired at the given time.
      */
     public long minOffsetAfterTrim(int topicId, int queueId, long upToIndex, long timeMillis) {
         long expiryMillis = expirySuspended.test(timeMillis) ? trim.timeMillis : Math.max(trim.timeMillis, timeMillis);
@@ -344,7 +355,20 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 .map(run -> run.between(first, offset));
     }
 
-    /** Returns the log index up to which messages are deleted on all replicas; 0 before the first trim. */
+    /**
+     * Returns the offset of the queue's first retained message whose log entry is not trimmed; {@link #maxOffset} if
+     * there is none. Retained messages below it are saved.
+     */
+    public long firstInLog(int topicId, int queueId) {
+        return offsetFrom(topicId, queueId, trimIndex() + 1);
+    }
+
+    /** Returns the whole message range that contains the offset, even if part of it is deleted. */
+    public Optional<ConsecutiveMessageRange> rangeAt(int topicId, int queueId, long offset) {
+        return runAt(topicId, queueId, offset);
+    }
+
+    /** Returns the log index up to which entries are deleted on all replicas; 0 before the first trim. */
     public long trimIndex() {
         return trim.logIndex;
     }
@@ -413,12 +437,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * search works because log index and time increase with the offset.
      */
     private long firstLive(int topicId, int queueId, long floor, long max, TrimPoint point) {
-        long keptSince = keptSince(topicId, point);
+        Predicate<ConsecutiveMessageRange> live = live(topicId, queueId, point);
         Optional<ConsecutiveMessageRange> first = runAtOrAfter(topicId, queueId, floor);
-        if (first.isPresent() && live(first.get(), point, keptSince)) {
+        if (first.isPresent() && live.test(first.get())) {
             return Math.min(max, Math.max(floor, first.get().baseOffset()));
         }
-        return search(topicId, queueId, floor, max, run -> live(run, point, keptSince));
+        return search(topicId, queueId, floor, max, live);
     }
 
     /**
@@ -457,13 +481,20 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 .orElse(Long.MIN_VALUE);
     }
 
-    private boolean isTrimmed(int topicId, ConsecutiveMessageRange run) {
-        TrimPoint point = trim;
-        return !live(run, point, keptSince(topicId, point));
+    private boolean isTrimmed(int topicId, int queueId, ConsecutiveMessageRange run) {
+        return !live(topicId, queueId, trim).test(run);
     }
 
-    private static boolean live(ConsecutiveMessageRange run, TrimPoint point, long keptSince) {
-        return run.logIndex() > point.logIndex && run.timestampMillis() >= keptSince;
+    /**
+     * Returns the test for whether a message range of the queue is retained after the given trim. All trimmed messages
+     * from the first saved one on are saved, because a trim never leaves a gap after saved messages.
+     */
+    private Predicate<ConsecutiveMessageRange> live(int topicId, int queueId, TrimPoint point) {
+        long keptSince = keptSince(topicId, point);
+        long firstSaved =
+                saved.find(topicId, queueId).map(SavedQueue::firstOffset).orElse(Long.MAX_VALUE);
+        return run ->
+                (run.logIndex() > point.logIndex || run.endOffset() > firstSaved) && run.timestampMillis() >= keptSince;
     }
 
     // The following methods are called only on the applier thread.
@@ -486,6 +517,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
         long bytesBefore = addBytes(topic, queueId, logIndex, sizeBytes);
+        saved.appended(topic.topicId(), queueId, logIndex);
         buffer.close(topic.topicId(), queueId, logIndex);
         pending.put(
                 key(topic.topicId(), queueId, base),
@@ -512,6 +544,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         byte[] run =
                 ConsecutiveMessageRange.encodePart(logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
         buffer.append(topic.topicId(), queueId, base, bytesBefore, run);
+        saved.appended(topic.topicId(), queueId, logIndex);
         return base;
     }
 
@@ -567,6 +600,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         trimChanged = false;
         sweep.begin();
         logBytes.reload(source);
+        saved.reload();
         buffer = storedBuffer(source, topics, bufferLimits, pending);
         TrimPoint stored = storedTrim(source, trim.generation + 1);
         synchronized (this) {
@@ -578,15 +612,32 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     @Override
     public Set<Command.Kind> kinds() {
-        return Set.of(Command.Kind.TRIM_LOG);
+        return Set.of(Command.Kind.TRIM_LOG, Command.Kind.SAVE, Command.Kind.RELEASE_SAVED);
     }
 
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+        Command.Kind kind = Command.kindOf(payload);
+        if (kind == Command.Kind.SAVE) {
+            SaveMessages save = SaveMessages.decode(payload);
+            save.queues().stream()
+                    .filter(part -> topics.stored(part.topicId()).isPresent())
+                    .forEach(part -> countUnqueued(part.topicId(), entry.index(), part.sizeBytes()));
+            return saved.save(save, sequencedTrim.logIndex, this::nextOffsetOf);
+        }
+        if (kind == Command.Kind.RELEASE_SAVED) {
+            saved.release(ReleaseSavedMessages.decode(payload));
+            // Minimum offsets may have risen. A new generation makes readers compute them again.
+            sequencedTrim =
+                    new TrimPoint(sequencedTrim.logIndex, sequencedTrim.timeMillis, sequencedTrim.generation + 1);
+            trimChanged = true;
+            return NO_RESULT;
+        }
         TrimLog command = TrimLog.decode(payload);
         // Delete the log no further than this TRIM_LOG command's own index, so that messages stored after the command
         // are never deleted.
-        long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, Math.min(command.upToIndex(), entry.index()));
+        long wanted = saved.trimmable(Math.min(command.upToIndex(), entry.index()));
+        long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, wanted);
         trimListener.trimmed(sequencedTrim.logIndex, upTo, entryTimeMillis);
         logBytes.trim(upTo);
         long expiryMillis = expirySuspended.test(entryTimeMillis) ? sequencedTrim.timeMillis : entryTimeMillis;
@@ -596,7 +647,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return NO_RESULT;
     }
 
+    private OptionalLong nextOffsetOf(int topicId, int queueId) {
+        return topics.stored(topicId).filter(topic -> topic.hasQueue(queueId)).stream()
+                .mapToLong(topic -> nextOffset(topic, queueId))
+                .findFirst();
+    }
+
     private void topicDeleted(int topicId) {
+        saved.topicDeleted(topicId);
         dropOffsets(topicId);
         buffer.topicDeleted(topicId);
         pending.deleteRange(key(topicId, 0, 0), key(topicId + 1, 0, 0));
@@ -605,6 +663,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     @Override
     public void index(StateStore.Batch batch) {
         pending.drainTo(batch);
+        saved.index(batch);
         if (trimChanged) {
             batch.put(
                     Family.META,
@@ -620,6 +679,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     @Override
     public void visible() {
+        saved.visible(); // Readers must see that messages are saved before they see the trim of their entries.
         buffer.publish(); // Readers must see the new index rows before the end offsets that refer to them.
         for (int i = 0; i < touchedCount; i += 2) {
             int topicId = touched[i];

@@ -40,7 +40,7 @@ final class QueueIndexCleaner {
 
     /** Tests whether retention has deleted all messages of a range in the queue index. */
     interface TrimPredicate {
-        boolean test(int topicId, ConsecutiveMessageRange run);
+        boolean test(int topicId, int queueId, ConsecutiveMessageRange run);
     }
 
     private final TrimPredicate trimmed;
@@ -144,9 +144,10 @@ final class QueueIndexCleaner {
                 gone.add(newest);
             }
             int topicId = place.getInt(0);
-            if (!trimmed.test(topicId, QueueIndexRow.of(key, value).lastBelow(Long.MAX_VALUE))) {
+            int queueId = place.getInt(Integer.BYTES);
+            if (!trimmed.test(topicId, queueId, QueueIndexRow.of(key, value).lastBelow(Long.MAX_VALUE))) {
                 newest = null;
-                next = Optional.of(QueueIndex.key(topicId, place.getInt(Integer.BYTES) + 1, 0));
+                next = Optional.of(QueueIndex.key(topicId, queueId + 1, 0));
                 return false;
             }
             newest = key;

@@ -3,9 +3,11 @@ package io.argosy.broker.state.queue;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.MessagePayload;
 import io.argosy.broker.state.command.PublishBatch;
-import io.argosy.broker.state.command.PublishMultiQueue;
 import io.argosy.broker.state.message.CompactBatchExpander;
+import io.argosy.broker.state.saved.SavedMessageTable;
+import io.argosy.broker.state.saved.SavedRow;
 import io.argosy.broker.state.store.LogIndexLruCache;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.raft.LogEntry;
@@ -21,8 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Reads messages from the Raft log at the locations that the queue index returns. Cached recent entries are read
- * synchronously; older ones are read from disk on the log's reader threads.
+ * Reads the messages at the locations that the queue index returns. Cached recent entries are read synchronously; older
+ * ones are read from disk on the log's reader threads. Saved messages are read from the state store on the calling
+ * thread.
  */
 public final class QueueReader {
 
@@ -46,11 +49,14 @@ public final class QueueReader {
 
     private final MessageLog log;
     private final TopicTable topics;
+    private final SavedMessageTable saved;
 
     // Caches of recently read log entries and of their decompressed bodies. Consumers without batch support take a few
     // messages at a time, so each request would otherwise read and decompress the whole batch again.
     private final LogIndexLruCache<LogEntry> read =
             new LogIndexLruCache<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + KEPT_OVERHEAD_BYTES);
+    private final LogIndexLruCache<SavedRow> readSaved =
+            new LogIndexLruCache<>(READ_BYTES_MAX, row -> row.payload().sizeBytes() + KEPT_OVERHEAD_BYTES);
     private final LogIndexLruCache<ByteBuffer> opened =
             new LogIndexLruCache<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + KEPT_OVERHEAD_BYTES);
 
@@ -59,8 +65,9 @@ public final class QueueReader {
      *
      * @param topics provides the topic names for messages from stored batches, which contain only a topic id
      */
-    public QueueReader(MessageLog log, TopicTable topics) {
+    public QueueReader(MessageLog log, TopicTable topics, SavedMessageTable saved) {
         this.log = log;
+        this.saved = saved;
         this.topics = topics;
     }
 
@@ -73,19 +80,26 @@ public final class QueueReader {
      *     the first range is unreadable. If a later range is unreadable, the future returns the messages before that
      *     range
      */
-    public CompletableFuture<List<StoredMessage>> read(List<ConsecutiveMessageRange> runs, long bytesMax) {
-        return new ReadOperation(runs, bytesMax).proceed(List.of());
+    public CompletableFuture<List<StoredMessage>> read(
+            int topicId, int queueId, List<ConsecutiveMessageRange> runs, long bytesMax) {
+        return new ReadOperation(topicId, queueId, runs, bytesMax).proceed(List.of());
     }
 
     private final class ReadOperation {
 
+        private final int topicId;
+        private final int queueId;
         private final List<ConsecutiveMessageRange> runs;
+        private final SavedRowCursor savedRows;
         private final long bytesMax;
         private final List<StoredMessage> messages = new ArrayList<>();
         private long bytes;
         private int next;
 
-        ReadOperation(List<ConsecutiveMessageRange> runs, long bytesMax) {
+        ReadOperation(int topicId, int queueId, List<ConsecutiveMessageRange> runs, long bytesMax) {
+            this.topicId = topicId;
+            this.queueId = queueId;
+            this.savedRows = new SavedRowCursor(saved, topicId, queueId, runs, Math.min(bytesMax, DISK_READ_BYTES));
             this.runs = runs;
             this.bytesMax = bytesMax;
         }
@@ -97,13 +111,15 @@ public final class QueueReader {
         CompletableFuture<List<StoredMessage>> proceed(List<LogEntry> fetched) {
             while (next < runs.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 ConsecutiveMessageRange run = runs.get(next);
-                Optional<LogEntry> entry = fetched(fetched, run.logIndex())
+                Optional<MessagePayload> payload = fetched(fetched, run.logIndex())
                         .or(() -> log.cached(run.logIndex()))
-                        .or(() -> read.get(run.logIndex()));
-                if (entry.isEmpty()) {
-                    return fetch(run.logIndex());
+                        .or(() -> read.get(run.logIndex()))
+                        .map(entry -> MessagePayload.of(entry.payload(), run.firstOrdinal()))
+                        .or(() -> savedPayload(run));
+                if (payload.isEmpty()) {
+                    return fetch(run);
                 }
-                take(run, entry.get());
+                take(run, payload.get());
                 next++;
             }
             return CompletableFuture.completedFuture(messages);
@@ -117,8 +133,23 @@ public final class QueueReader {
             return at >= 0 && at < entries.size() ? Optional.of(entries.get((int) at)) : Optional.empty();
         }
 
-        private CompletableFuture<List<StoredMessage>> fetch(long index) {
-            long near = runs.get(next).sharesEntry() ? NEAR_MULTI_ENTRIES : NEAR_ENTRIES;
+        private Optional<MessagePayload> savedPayload(ConsecutiveMessageRange run) {
+            if (!saved.contains(topicId, queueId, run.baseOffset())) {
+                return Optional.empty();
+            }
+            Optional<SavedRow> row = readSaved
+                    .get(run.logIndex())
+                    .filter(cached -> cached.contains(topicId, queueId, run.baseOffset()))
+                    .or(() -> savedRows.rowOf(run));
+            // Cache only a row that this read may leave unfinished.
+            row.filter(found -> found.endOffset() - found.firstOffset() > 1)
+                    .ifPresent(found -> readSaved.put(run.logIndex(), found));
+            return row.map(SavedRow::payload);
+        }
+
+        private CompletableFuture<List<StoredMessage>> fetch(ConsecutiveMessageRange run) {
+            long index = run.logIndex();
+            long near = run.sharesEntry() ? NEAR_MULTI_ENTRIES : NEAR_ENTRIES;
             boolean nearby = next + 1 < runs.size() && runs.get(next + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)
                     .thenCompose(found -> {
@@ -129,9 +160,18 @@ public final class QueueReader {
                         entries.forEach(entry -> read.put(entry.index(), entry));
                         return proceed(entries);
                     })
-                    .exceptionallyCompose(failure -> !messages.isEmpty() && missing(failure)
-                            ? CompletableFuture.completedFuture(messages)
-                            : CompletableFuture.failedFuture(failure));
+                    .exceptionallyCompose(failure -> {
+                        if (!missing(failure)) {
+                            return CompletableFuture.failedFuture(failure);
+                        }
+                        if (messages.isEmpty()) {
+                            // The messages may have been saved and their entry trimmed while the read was waiting.
+                            savedPayload(run).ifPresent(payload -> take(run, payload));
+                        }
+                        return messages.isEmpty()
+                                ? CompletableFuture.failedFuture(failure)
+                                : CompletableFuture.completedFuture(messages);
+                    });
         }
 
         private boolean missing(Throwable failure) {
@@ -139,15 +179,13 @@ public final class QueueReader {
             return cause instanceof CorruptEntryException || cause instanceof TrimmedException;
         }
 
-        private void take(ConsecutiveMessageRange run, LogEntry entry) {
-            ByteBuffer payload = ConditionalEnqueue.publishPayload(entry.payload());
+        private void take(ConsecutiveMessageRange run, MessagePayload source) {
+            ByteBuffer payload = ConditionalEnqueue.publishPayload(source.bytes());
             if (Command.kindOf(payload) == Command.Kind.PUBLISH_COMPACT) {
-                expand(run, CompactBatch.of(payload), 0);
-            } else if (Command.kindOf(payload) == Command.Kind.PUBLISH_MULTI) {
-                PublishMultiQueue.Part part = PublishMultiQueue.partWith(payload, run.firstOrdinal());
-                expand(run, part.batch(), part.firstOrdinal());
+                expand(run, CompactBatch.of(payload), source.firstOrdinal());
             } else {
-                view(run, PublishBatch.of(payload), ConditionalEnqueue.targetGroupOf(entry.payload()));
+                Optional<String> targetGroup = ConditionalEnqueue.targetGroupOf(source.bytes());
+                view(run, PublishBatch.of(payload), source.firstOrdinal(), targetGroup);
             }
         }
 
@@ -184,11 +222,12 @@ public final class QueueReader {
             });
         }
 
-        private void view(ConsecutiveMessageRange run, PublishBatch batch, Optional<String> targetGroup) {
-            int position = batch.positionOf(run.firstOrdinal());
+        private void view(
+                ConsecutiveMessageRange run, PublishBatch batch, int batchOrdinal, Optional<String> targetGroup) {
+            int position = batch.positionOf(run.firstOrdinal() - batchOrdinal);
             for (int i = 0; i < run.count() && (messages.isEmpty() || bytes < bytesMax); i++) {
                 int ordinal = run.firstOrdinal() + i;
-                int length = batch.messageLength(ordinal);
+                int length = batch.messageLength(ordinal - batchOrdinal);
                 messages.add(new StoredMessage(
                         run.baseOffset() + i,
                         own(batch, position, length),

@@ -150,14 +150,17 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     /**
-     * Returns whether the command helps to free log space, and so must be accepted even when the log is full. There are
-     * two such commands. TRIM_LOG deletes old log entries. KEEP prepares for that, by copying undelivered delayed and
-     * transactional messages from those entries to the state store.
+     * Returns whether the command helps to free log space, and so must be accepted even when the log is full. TRIM_LOG
+     * deletes old log entries. KEEP, SAVE and RELEASE_SAVED prepare for that, by copying the messages that must survive
+     * to the state store and by deleting the copies that need not.
      */
     @Override
     public boolean freesSpace(ByteBuffer payload) {
         byte kind = payload.hasRemaining() ? payload.get(payload.position()) : 0;
-        return kind == Command.Kind.KEEP.code() || kind == Command.Kind.TRIM_LOG.code();
+        return kind == Command.Kind.TRIM_LOG.code()
+                || kind == Command.Kind.KEEP.code()
+                || kind == Command.Kind.SAVE.code()
+                || kind == Command.Kind.RELEASE_SAVED.code();
     }
 
     private void becameFull(NoSpaceException failure) {

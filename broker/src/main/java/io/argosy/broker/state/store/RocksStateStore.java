@@ -12,12 +12,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
@@ -96,6 +96,18 @@ public final class RocksStateStore implements StateStore {
 
     private static final long DELAYED_WRITE_BYTES_PER_SECOND = 16 << 20;
 
+    /**
+     * The size of the block cache for saved messages. They are read once and in order, so they would only evict more
+     * useful blocks from the main cache.
+     */
+    private static final long SAVED_CACHE_BYTES = 8 << 20;
+
+    /** The block size for saved messages. Large blocks keep the index of a table file at about 50 KiB. */
+    private static final int SAVED_BLOCK_BYTES = 32 << 10;
+
+    /** The number of level-0 files of saved messages that slows down writes. It is high so that no send waits. */
+    private static final int SAVED_LEVEL0_FILES_MAX = 1000;
+
     private static final Logger log = LoggerFactory.getLogger(RocksStateStore.class);
 
     private final List<RocksObject> owned = new ArrayList<>();
@@ -105,6 +117,7 @@ public final class RocksStateStore implements StateStore {
     private final FlushListener flushListener = new FlushListener();
     private final DBOptions dbOptions;
     private final ColumnFamilyOptions familyOptions;
+    private final ColumnFamilyOptions savedOptions;
     private final RateLimiter compactionPace;
 
     private final StoreCloseGuard guard = new StoreCloseGuard();
@@ -112,7 +125,14 @@ public final class RocksStateStore implements StateStore {
     private volatile Runnable beforeFlush = () -> {};
 
     private RocksDB db;
-    private final Map<Family, ColumnFamilyHandle> handles = new EnumMap<>(Family.class);
+    /** The column families that exist. {@link Family#SAVED} may be missing. */
+    private final Map<Family, ColumnFamilyHandle> handles = new ConcurrentHashMap<>();
+    /**
+     * Keeps a column family from being created during a flush. The flush would omit that family, and could still make
+     * an applied index durable that covers writes to it.
+     */
+    private final Object familyCreation = new Object();
+
     private final WriteOptions writeOptions;
     private final ReadOptions readOptions;
     private final ReadOptions persistedOnly;
@@ -160,6 +180,14 @@ public final class RocksStateStore implements StateStore {
                 .setArenaBlockSize(256 << 10)
                 .setMaxWriteBufferNumber(4)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION);
+        this.savedOptions = own(new ColumnFamilyOptions(familyOptions))
+                .setTableFormatConfig(new BlockBasedTableConfig()
+                        .setBlockCache(own(new LRUCache(SAVED_CACHE_BYTES, 0)))
+                        .setCacheIndexAndFilterBlocks(true)
+                        .setBlockSize(SAVED_BLOCK_BYTES)
+                        .setFormatVersion(5))
+                .setLevel0SlowdownWritesTrigger(SAVED_LEVEL0_FILES_MAX)
+                .setLevel0StopWritesTrigger(2 * SAVED_LEVEL0_FILES_MAX);
         this.writeOptions = own(new WriteOptions()).setDisableWAL(true);
         this.readOptions = own(new ReadOptions());
         this.persistedOnly = own(new ReadOptions()).setReadTier(ReadTier.PERSISTED_TIER);
@@ -188,24 +216,35 @@ public final class RocksStateStore implements StateStore {
     }
 
     private RocksDB openDatabase() throws RocksDBException {
+        boolean hasSaved = hasSavedFamily();
+        List<Family> families = Stream.of(Family.values())
+                .filter(family -> family != Family.SAVED || hasSaved)
+                .toList();
+        List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
+        descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions));
+        families.forEach(family -> descriptors.add(descriptor(family)));
         List<ColumnFamilyHandle> opened = new ArrayList<>();
-        RocksDB database = RocksDB.open(dbOptions, files.path().toString(), descriptors(), opened);
+        RocksDB database = RocksDB.open(dbOptions, files.path().toString(), descriptors, opened);
         // RocksDB returns one handle per requested column family, in order. The first is for the default column family,
         // which this store does not use.
         opened.remove(0).close();
-        for (Family family : Family.values()) {
+        for (Family family : families) {
             handles.put(family, opened.remove(0));
         }
         return database;
     }
 
-    private List<ColumnFamilyDescriptor> descriptors() {
-        List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
-        descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions));
-        for (Family family : Family.values()) {
-            descriptors.add(new ColumnFamilyDescriptor(family.label().getBytes(StandardCharsets.UTF_8), familyOptions));
+    private boolean hasSavedFamily() throws RocksDBException {
+        try (Options options = new Options()) {
+            byte[] name = descriptor(Family.SAVED).getName();
+            return RocksDB.listColumnFamilies(options, files.path().toString()).stream()
+                    .anyMatch(found -> Arrays.equals(found, name));
         }
-        return descriptors;
+    }
+
+    private ColumnFamilyDescriptor descriptor(Family family) {
+        return new ColumnFamilyDescriptor(
+                family.label().getBytes(StandardCharsets.UTF_8), family == Family.SAVED ? savedOptions : familyOptions);
     }
 
     /**
@@ -398,7 +437,9 @@ public final class RocksStateStore implements StateStore {
     public Optional<byte[]> get(Family family, byte[] key) {
         guard.enter();
         try {
-            return Optional.ofNullable(db.get(handle(family), readOptions, key));
+            return handles.containsKey(family)
+                    ? Optional.ofNullable(db.get(handle(family), readOptions, key))
+                    : Optional.empty();
         } catch (RocksDBException e) {
             throw failed("reading " + family.label() + " failed", e);
         } finally {
@@ -433,7 +474,7 @@ public final class RocksStateStore implements StateStore {
             Family family, byte[] from, byte[] to, boolean ascending, BiPredicate<byte[], byte[]> visitor) {
         guard.enter();
         try {
-            if (Arrays.compareUnsigned(from, to) >= 0) {
+            if (Arrays.compareUnsigned(from, to) >= 0 || !handles.containsKey(family)) {
                 return null;
             }
             try (Slice lower = new Slice(from);
@@ -492,9 +533,11 @@ public final class RocksStateStore implements StateStore {
         if (appliedIndex < this.appliedIndex) {
             throw new IllegalArgumentException("applied index " + appliedIndex + " after " + this.appliedIndex);
         }
-        WriteBatch changes = ((RocksBatch) batch).changes();
+        RocksBatch rocksBatch = (RocksBatch) batch;
+        WriteBatch changes = rocksBatch.changes();
         guard.enter();
         try {
+            rocksBatch.addDeferred();
             changes.put(
                     handle(Family.META),
                     APPLIED_KEY,
@@ -512,7 +555,9 @@ public final class RocksStateStore implements StateStore {
     public void flush() {
         guard.enter();
         try (FlushOptions wait = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
-            db.flush(wait, List.copyOf(handles.values()));
+            synchronized (familyCreation) {
+                db.flush(wait, List.copyOf(handles.values()));
+            }
         } catch (RocksDBException e) {
             throw failed("flushing the state at index " + appliedIndex + " failed", e);
         } finally {
@@ -749,6 +794,7 @@ public final class RocksStateStore implements StateStore {
 
     private void closeDatabase() {
         handles.values().forEach(RocksObject::close);
+        handles.clear();
         db.close();
     }
 
@@ -759,6 +805,12 @@ public final class RocksStateStore implements StateStore {
         flushListener.close();
     }
 
+    /** One change to a column family, which adds itself to a write batch. */
+    @FunctionalInterface
+    private interface Change {
+        void addTo(ColumnFamilyHandle family) throws RocksDBException;
+    }
+
     /**
      * A RocksDB write batch. Adding a change uses a column family handle, which is freed when the database closes, so
      * each change must hold the {@link StoreCloseGuard}.
@@ -766,6 +818,12 @@ public final class RocksStateStore implements StateStore {
     private final class RocksBatch implements Batch {
 
         private final WriteBatch changes = new WriteBatch();
+
+        /**
+         * The changes to {@link Family#SAVED} while that family does not exist. Creating it waits for the write, because
+         * only a write may fail for lack of disk space and be retried.
+         */
+        private final List<Change> deferred = new ArrayList<>();
 
         private WriteBatch changes() {
             if (!changes.isOwningHandle()) {
@@ -776,41 +834,50 @@ public final class RocksStateStore implements StateStore {
 
         @Override
         public void put(Family family, byte[] key, byte[] value) {
-            guard.enter();
-            try {
-                changes().put(handle(family), key, value);
-            } catch (RocksDBException e) {
-                throw new StateStoreException("batch rejected a key", e);
-            } finally {
-                guard.exit();
-            }
+            add(family, handle -> changes().put(handle, key, value));
         }
 
         @Override
         public void delete(Family family, byte[] key) {
+            add(family, handle -> changes().delete(handle, key));
+        }
+
+        @Override
+        public void deleteRange(Family family, byte[] from, byte[] to) {
+            if (Arrays.compareUnsigned(from, to) < 0) { // Skip an empty range, which RocksDB would reject as an error.
+                add(family, handle -> changes().deleteRange(handle, from, to));
+            }
+        }
+
+        private void add(Family family, Change change) {
             guard.enter();
             try {
-                changes().delete(handle(family), key);
+                if (handles.containsKey(family)) {
+                    change.addTo(handle(family));
+                } else {
+                    deferred.add(change);
+                }
             } catch (RocksDBException e) {
-                throw new StateStoreException("batch rejected a key", e);
+                throw new StateStoreException("batch rejected a change to " + family.label(), e);
             } finally {
                 guard.exit();
             }
         }
 
-        @Override
-        public void deleteRange(Family family, byte[] from, byte[] to) {
-            guard.enter();
-            try {
-                if (Arrays.compareUnsigned(from, to)
-                        < 0) { // Skip an empty range, which RocksDB would reject as an error.
-                    changes().deleteRange(handle(family), from, to);
-                }
-            } catch (RocksDBException e) {
-                throw new StateStoreException("batch rejected a range", e);
-            } finally {
-                guard.exit();
+        /** Creates {@link Family#SAVED} if this batch is the first to change it. The caller holds the guard. */
+        private void addDeferred() throws RocksDBException {
+            if (deferred.isEmpty()) {
+                return;
             }
+            synchronized (familyCreation) {
+                if (!handles.containsKey(Family.SAVED)) {
+                    handles.put(Family.SAVED, db.createColumnFamily(descriptor(Family.SAVED)));
+                }
+            }
+            for (Change change : deferred) {
+                change.addTo(handle(Family.SAVED));
+            }
+            deferred.clear();
         }
 
         @Override

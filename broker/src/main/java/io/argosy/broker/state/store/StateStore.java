@@ -26,7 +26,12 @@ public interface StateStore extends AutoCloseable {
         /** The ids of recently published messages, for deduplication. The oldest keys are deleted first. */
         RECENT_IDS("recent-ids"),
         /** The sequence number and offset of each producer's latest batch per queue, for deduplication. */
-        PRODUCERS("producers");
+        PRODUCERS("producers"),
+        /**
+         * Unread messages that were copied from the log before a trim. This family is created by its first write,
+         * because versions before feature level 16 cannot open a store that has it.
+         */
+        SAVED("saved");
 
         private final String label;
 

@@ -99,7 +99,8 @@ abstract class ConsumersOfAGroup implements LeadershipView, ClientLiveness {
                         () -> true,
                         loop),
                 ConsumeConfig.DEFAULT,
-                QueueMessageSource.of(leader.queues, new QueueReader(leader.messageLog, leader.topics)),
+                QueueMessageSource.of(
+                        leader.queues, new QueueReader(leader.messageLog, leader.topics, leader.state.saved())),
                 loop);
         leader.queues.onAdvance(made::advanced);
         loop.settle();

@@ -201,7 +201,7 @@ class ConsumingOnTheStateMachineTest {
                             InstantSource.system()),
                     ConsumeConfig.DEFAULT,
                     state.queues(),
-                    new QueueReader(new MessageLog(raft::log), state.topics()),
+                    new QueueReader(new MessageLog(raft::log), state.topics(), state.saved()),
                     new ConsumeLoopThread("consume", System::nanoTime, failures::add));
         }
 

@@ -38,7 +38,7 @@ class ExpiringTest extends ConsumersOfAGroup {
                 new UnreadDeletionMonitor(
                         leader.progress, leader.topics, leader.queues, leader.queues::trims, loop::nanoTime),
                 consuming::expire,
-                leader.keeping(),
+                leader.copier(),
                 RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
                 loop);
     }

@@ -71,7 +71,7 @@ class LogRetentionTest {
                 leader.reserves(room, expired::contains),
                 deletedUnread,
                 (deleted, full, then) -> then.run(),
-                leader.keeping(),
+                leader.copier(),
                 RetentionConfig.of(room, 10 * MESSAGE_BYTES),
                 leader.clock);
     }
@@ -345,9 +345,9 @@ class LogRetentionTest {
         holdCompact(400, 16, "h".repeat(100_000));
         pass(Duration.ofHours(3));
 
-        leader.keeping().keep(1, leader.raft.status().lastIndex(), 1 << 20, upToIndex -> {});
+        leader.copier().copy(leader.raft.status().lastIndex(), List.of(), 1 << 20, upToIndex -> {});
 
-        assertThat(keeps()).map(CopyPendingToStore::count).containsExactly(30, 30, 9);
+        assertThat(keeps()).map(CopyPendingToStore::count).containsExactly(30, 30, 3, 3, 3);
     }
 
     /** Else a log whose oldest file waits, and is larger than the room that is left, would be full for ever. */

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.leader.retention.SavingLeader;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.command.CancelPendingMessage;
 import io.argosy.broker.state.command.ConditionalEnqueue;
@@ -127,7 +128,10 @@ class MessageSearchTest {
                 leader.raft,
                 messageLog,
                 new MessageSearch.SearchSources(
-                        leader.topics, leader.queues, new QueueReader(messageLog, leader.topics), leader.waiting),
+                        leader.topics,
+                        leader.queues,
+                        new QueueReader(messageLog, leader.topics, leader.state.saved()),
+                        leader.waiting),
                 nanoClock);
     }
 
@@ -229,6 +233,38 @@ class MessageSearchTest {
             next = page.next();
         } while (!next.isEmpty());
         return found;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 100})
+    void savedAndDelayedMessagesAreFoundInLogOrderAfterTheirEntriesAreTrimmed(int limit) {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        send("orders", 0, "k");
+        sendBatch("orders", 1, List.of("k", "other", "k"));
+        SystemProperties.Builder delayed = SystemProperties.newBuilder()
+                .setMessageType(MessageType.DELAY)
+                .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(leader.nowMillis.get() / 1000 + 3600));
+        assertThat(send("orders", id(4), "k", delayed)).isEqualTo(Code.OK);
+        sendToManyQueues("orders", 5, List.of("k", "k", "other", "k"));
+        SavingLeader.saveAndTrimAll(leader);
+        send("orders", 9, "k");
+        List<String> expected = IntStream.of(0, 1, 3, 4, 5, 6, 8, 9)
+                .mapToObj(MessageSearchTest::id)
+                .toList();
+
+        assertThat(all("orders", "k", false, limit)).isEqualTo(expected);
+        List<String> newestFirst = all("orders", "k", true, limit);
+        Collections.reverse(newestFirst);
+        assertThat(newestFirst).isEqualTo(expected);
+        assertThat(all("orders", "", false, limit)).hasSize(9);
+        MessageSearchQuery byId =
+                new MessageSearchQuery(id(7), Set.of(), "", MessageFilter.ALL, 0, Long.MAX_VALUE, false, limit, "");
+        assertThat(search().find(byId).messages()).map(MessageSearchTest::idOf).containsExactly(id(7));
+
+        // Every page now reaches its time limit at once.
+        AtomicLong nanos = new AtomicLong();
+        nanoClock = () -> nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+        assertThat(all("orders", "k", false, limit)).isEqualTo(expected);
     }
 
     /** Whatever comes in, in whichever pages it is asked for: each message once, in order. */

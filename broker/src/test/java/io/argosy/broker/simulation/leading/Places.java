@@ -39,9 +39,14 @@ final class Places {
         }
         ends.put(queue, end);
         QueueReader reader = new QueueReader(
-                new MessageLog(life.log()::everything), life.state().topics());
+                new MessageLog(life.log()::everything),
+                life.state().topics(),
+                life.state().saved());
         for (StoredMessage stored : reader.read(
-                        life.state().queues().locate(topicId, queueId, from, (int) (end - from)), Long.MAX_VALUE)
+                        topicId,
+                        queueId,
+                        life.state().queues().locate(topicId, queueId, from, (int) (end - from)),
+                        Long.MAX_VALUE)
                 .join()) {
             tell(topic.name(), queueId, stored);
         }

@@ -290,6 +290,6 @@ class CommandsTest {
                 .extracting(kind -> (int) kind.code())
                 .containsExactly(
                         1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 24, 25, 26, 27, 28,
-                        29, 30, 31);
+                        29, 30, 31, 32, 33);
     }
 }

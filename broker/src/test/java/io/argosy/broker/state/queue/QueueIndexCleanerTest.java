@@ -16,7 +16,8 @@ class QueueIndexCleanerTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private long trimIndex;
-    private final QueueIndexCleaner sweep = new QueueIndexCleaner((topicId, run) -> run.logIndex() <= trimIndex);
+    private final QueueIndexCleaner sweep =
+            new QueueIndexCleaner((topicId, queueId, run) -> run.logIndex() <= trimIndex);
     private long applied;
 
     /** Runs of one message each; the log index of each is its offset + 1. */

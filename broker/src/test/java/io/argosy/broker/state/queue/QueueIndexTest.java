@@ -92,17 +92,17 @@ class QueueIndexTest {
         publish(0, 10, 3);
         publish(1, 10, 1);
         publish(0, 20, 2);
-        QueueReader reader = new QueueReader(leader.messageLog, leader.topics);
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.saved());
         List<ConsecutiveMessageRange> runs = leader.queues.locate(TOPIC, 0, 1, 3);
 
-        String cached = texts(reader.read(runs, 1000).join());
+        String cached = texts(reader.read(TOPIC, 0, runs, 1000).join());
         leader.raft.cacheEntries(false);
-        String read = texts(reader.read(runs, 1000).join());
+        String read = texts(reader.read(TOPIC, 0, runs, 1000).join());
 
         assertThat(cached).isEqualTo("1:m001 2:m002 3:m000").isEqualTo(read);
-        assertThat(reader.read(runs, 5).join()).hasSize(2);
-        assertThat(reader.read(runs, 1).join()).hasSize(1);
-        assertThat(reader.read(List.of(), 1).join()).isEmpty();
+        assertThat(reader.read(TOPIC, 0, runs, 5).join()).hasSize(2);
+        assertThat(reader.read(TOPIC, 0, runs, 1).join()).hasSize(1);
+        assertThat(reader.read(TOPIC, 0, List.of(), 1).join()).isEmpty();
     }
 
     @Test
@@ -112,11 +112,13 @@ class QueueIndexTest {
         leader.raft.cacheEntries(false);
         AtomicInteger reads = new AtomicInteger();
         QueueReader reader = new QueueReader(
-                new MessageLog(() -> counting(LogReader.class, leader.raft.log(), "read", reads)), leader.topics);
+                new MessageLog(() -> counting(LogReader.class, leader.raft.log(), "read", reads)),
+                leader.topics,
+                leader.state.saved());
 
         for (int offset = 0; offset < 9; offset += 3) {
-            List<StoredMessage> messages =
-                    reader.read(leader.queues.locate(TOPIC, 0, offset, 3), 1000).join();
+            List<StoredMessage> messages = reader.read(TOPIC, 0, leader.queues.locate(TOPIC, 0, offset, 3), 1000)
+                    .join();
             assertThat(messages).hasSize(3);
             assertThat(messages.get(0).offset()).isEqualTo(offset);
         }
@@ -134,13 +136,13 @@ class QueueIndexTest {
         }
         leader.raft.cacheEntries(false);
         List<WeakReference<byte[]>> buffers = new ArrayList<>();
-        QueueReader reader =
-                new QueueReader(new MessageLog(() -> inLargeBuffers(leader.raft.log(), buffers)), leader.topics);
+        QueueReader reader = new QueueReader(
+                new MessageLog(() -> inLargeBuffers(leader.raft.log(), buffers)), leader.topics, leader.state.saved());
 
         List<StoredMessage> answer = new ArrayList<>();
         for (int offset = 0; offset < messages; offset++) {
-            answer.addAll(
-                    reader.read(leader.queues.locate(TOPIC, 0, offset, 1), 1000).join());
+            answer.addAll(reader.read(TOPIC, 0, leader.queues.locate(TOPIC, 0, offset, 1), 1000)
+                    .join());
         }
 
         System.gc();
@@ -149,7 +151,8 @@ class QueueIndexTest {
                 .as("buffers of the disk that are still in memory")
                 .isLessThan(10);
         assertThat(answer).hasSize(messages);
-        assertThat(reader.read(leader.queues.locate(TOPIC, 0, 7, 1), 1000).join())
+        assertThat(reader.read(TOPIC, 0, leader.queues.locate(TOPIC, 0, 7, 1), 1000)
+                        .join())
                 .hasSize(1);
         assertThat(buffers).as("it keeps messages").hasSize(messages);
     }
@@ -177,12 +180,13 @@ class QueueIndexTest {
         publish(0, 20, 2);
         List<ConsecutiveMessageRange> runs = leader.queues.locate(TOPIC, 0, 0, 10);
         leader.raft.trim(2);
-        QueueReader reader = new QueueReader(leader.messageLog, leader.topics);
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.saved());
 
-        assertThatThrownBy(() -> reader.read(runs, 1000).join())
+        assertThatThrownBy(() -> reader.read(TOPIC, 0, runs, 1000).join())
                 .isInstanceOf(CompletionException.class)
                 .hasCauseInstanceOf(TrimmedException.class);
-        assertThat(texts(reader.read(runs.subList(1, 2), 1000).join())).isEqualTo("3:m000 4:m001");
+        assertThat(texts(reader.read(TOPIC, 0, runs.subList(1, 2), 1000).join()))
+                .isEqualTo("3:m000 4:m001");
     }
 
     @Test

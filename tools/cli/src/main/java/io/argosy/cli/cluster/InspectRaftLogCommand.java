@@ -26,9 +26,11 @@ import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RecordAuditEvent;
 import io.argosy.broker.state.command.RecordBackupProgress;
 import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.SetBrokerGroupStage;
 import io.argosy.broker.state.command.SettingsVersion;
 import io.argosy.broker.state.command.StoreConsumerFilters;
@@ -300,6 +302,20 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     int count = CopyPendingToStore.decode(payload).count();
                     body.put("messages", count);
                     yield count + " pending messages moved to the state store";
+                }
+                case SAVE -> {
+                    SaveMessages save = SaveMessages.decode(payload);
+                    body.put("messages", save.count())
+                            .put("queues", save.queues().size());
+                    yield save.count() + " unread messages of " + save.queues().size()
+                            + " queues saved in the state store";
+                }
+                case RELEASE_SAVED -> {
+                    ReleaseSavedMessages release = ReleaseSavedMessages.decode(payload);
+                    body.put("messages", release.count())
+                            .put("queues", release.releases().size());
+                    yield release.count() + " saved messages of "
+                            + release.releases().size() + " queues deleted";
                 }
                 case CONFIGURE_GROUP -> {
                     ConfigureConsumerGroup change = ConfigureConsumerGroup.decode(payload);

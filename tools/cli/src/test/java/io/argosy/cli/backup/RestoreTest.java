@@ -128,10 +128,13 @@ class RestoreTest {
         try (Site site = new Site(root, "site", 1)) {
             List<Instant> times = new ArrayList<>();
             List<Map<Place, String>> histories = new ArrayList<>();
+            Map<Place, String> invoices;
             try (ArgosyClient client = site.create().client();
                     Producer producer =
                             client.producer().compression(Compression.NONE).build()) {
                 site.succeed("topic", "create", "orders", "--queues", "4");
+                site.succeed("topic", "create", "invoices", "--queues", "2");
+                invoices = send(producer, "invoices", "unread-", 20);
                 Map<Place, String> sent = new HashMap<>();
                 for (int round = 0; round < 3; round++) {
                     String prefix = round + "-";
@@ -162,6 +165,9 @@ class RestoreTest {
                 site.restoreAll(Optional.of(times.get(round))).promote("--copy");
                 try (ArgosyClient client = site.client()) {
                     assertIsTailOf(read(client, "orders"), histories.get(round));
+                    assertThat(read(client, "invoices"))
+                            .as("saved before the trims")
+                            .isEqualTo(invoices);
                 }
                 assertThat(site.backups().get(0).get("state").asText()).isEqualTo("off");
                 site.wipeAll();

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.retention;
 
-import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CopyPendingToStore;
 import io.argosy.broker.state.command.StorePendingBatch;
 import io.argosy.broker.state.pending.PendingMessage;
@@ -12,27 +12,11 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executor;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Copies pending messages (delayed or uncommitted transactional messages) from the log into the state store before
- * their log entries are trimmed. It runs on the leader and proposes one log entry at a time, so that producers and
- * consumers are not blocked.
- *
- * @param workers the threads that may read the state store and the log
- */
-public record PreTrimPendingCopier(
-        CommandProposer proposals,
-        PendingMessageTable waiting,
-        PendingMessageReader bodies,
-        Executor workers,
-        InstantSource clock) {
-
-    private static final Logger log = LoggerFactory.getLogger(PreTrimPendingCopier.class);
+/** Builds the KEEP commands that copy pending messages (delayed or uncommitted transactional messages). */
+record PendingCopySource(PendingMessageTable waiting, PendingMessageReader bodies, InstantSource clock)
+        implements CopySource {
 
     /**
      * The target number of message bytes that one log entry copies into the state store. The last message or batch in
@@ -46,49 +30,24 @@ public record PreTrimPendingCopier(
      */
     private static final long BATCH_SINGLES_BYTES_MAX = 32 << 20;
 
-    /**
-     * Copies the delayed and uncommitted transactional messages in the log range [fromIndex, upToIndex] to the state
-     * store. May block on disk I/O.
-     *
-     * @param bytesMax the number of log bytes after which copying stops; at least one message or batch is copied
-     * @param then called once, on a thread that may read the state store, with the index up to which the log can now be
-     *     trimmed; this is {@code upToIndex} unless copying stopped early
-     */
-    void keep(long fromIndex, long upToIndex, long bytesMax, LongConsumer then) {
-        CopyCommandBuilder step = new CopyCommandBuilder(upToIndex, Math.max(1, bytesMax));
+    @Override
+    public Step next(long fromIndex, long upToIndex, long bytesMax) {
+        CopyCommandBuilder step = new CopyCommandBuilder(upToIndex, bytesMax);
+        Optional<String> problem = Optional.empty();
         try {
             waiting.scanInLog(fromIndex, upToIndex + 1, step::add);
         } catch (StoreClosedException e) {
             throw e;
         } catch (RuntimeException e) {
-            log.error(
-                    "cannot trim the log past unreadable delayed or half messages. If no replica has them,"
-                            + " find them with 'argosy timer list' and 'argosy txn list', then cancel them or roll them"
-                            + " back reason={}",
-                    e.toString());
+            problem = Optional.of("cannot trim the log past unreadable delayed or half messages. If no replica has"
+                    + " them, find them with 'argosy timer list' and 'argosy txn list', then cancel them or roll them"
+                    + " back. Cause: " + e);
             step.clearUpTo = Math.min(step.clearUpTo, Math.max(fromIndex, step.readingIndex) - 1);
         }
-        if (step.bytes == 0) {
-            then.accept(step.clearUpTo);
-            return;
-        }
-        long clearBefore = step.firstIndex - 1;
-        long clearAfter = step.clearUpTo;
-        long bytesLeft = bytesMax - step.bytes;
-        proposals.propose(
-                new CopyPendingToStore(clock.millis(), step.messages, step.batches),
-                outcome -> workers.execute(() -> {
-                    if (!outcome.isDone()) {
-                        log.warn(
-                                "cannot trim the log past delayed or half messages, retrying at the next check result={}",
-                                outcome);
-                    }
-                    if (outcome.isDone() && clearAfter < upToIndex && bytesLeft > 0) {
-                        keep(clearAfter + 1, upToIndex, bytesLeft, then);
-                    } else {
-                        then.accept(outcome.isDone() ? clearAfter : clearBefore);
-                    }
-                }));
+        Optional<Command> command = step.bytes == 0
+                ? Optional.empty()
+                : Optional.of(new CopyPendingToStore(clock.millis(), step.messages, step.batches));
+        return new Step(command, step.bytes, Math.min(step.clearUpTo, step.firstIndex - 1), step.clearUpTo, problem);
     }
 
     /**

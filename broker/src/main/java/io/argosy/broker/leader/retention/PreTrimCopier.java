@@ -1,0 +1,193 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.leader.core.CommandProposer;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.pending.PendingMessageReader;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies the messages that must survive a trim from the log into the state store: delayed and uncommitted transactional
+ * messages ({@link PendingCopySource}), and the unread messages of protected topics ({@link UnreadCopySource}). It runs
+ * on the leader, works in log order, and proposes one command at a time. It keeps no progress of its own, so the next
+ * run, or the next leader, resumes from the replicated state.
+ *
+ * <p>Copying must not delay sends, but it must outpace them, or the log would fill up. Each command is therefore twice
+ * as large as what other commands added to the log during the previous one. While that is little, commands are small,
+ * and each is followed by a pause as long as the command took.
+ */
+public final class PreTrimCopier {
+
+    private static final Logger log = LoggerFactory.getLogger(PreTrimCopier.class);
+
+    static final long STEP_BYTES_MIN = 256 << 10;
+    static final long STEP_BYTES_MAX = 8 << 20;
+
+    private final CommandProposer proposals;
+    private final ReplicatedState state;
+    private final MessageLog messageLog;
+    private final CopySource pending;
+    private final Executor workers;
+    private final MonotonicScheduler timers;
+    private final InstantSource clock;
+
+    private volatile Optional<String> problem = Optional.empty();
+
+    /**
+     * Creates the copier.
+     *
+     * @param workers the threads that may read the state store and the log
+     */
+    public PreTrimCopier(
+            CommandProposer proposals,
+            ReplicatedState state,
+            MessageLog messageLog,
+            PendingMessageReader bodies,
+            Executor workers,
+            MonotonicScheduler timers,
+            InstantSource clock) {
+        this.proposals = proposals;
+        this.state = state;
+        this.messageLog = messageLog;
+        this.pending = new PendingCopySource(state.pending(), bodies, clock);
+        this.workers = workers;
+        this.timers = timers;
+        this.clock = clock;
+    }
+
+    /** Returns why the last run could not read a message that it had to copy. Callable from any thread. */
+    Optional<String> problem() {
+        return problem;
+    }
+
+    /** Returns the threads that may read the state store and the log. */
+    Executor workers() {
+        return workers;
+    }
+
+    /**
+     * Copies the messages that must survive a trim up to the given index. May block on disk I/O.
+     *
+     * @param toSave the topics whose unread messages must survive. Queues that have saved messages always do
+     * @param bytesMax the number of log bytes after which copying stops; at least one message or batch is copied
+     * @param then called once, on a thread that may read the state store, with the index up to which the log can now be
+     *     trimmed; this is {@code upToIndex} unless copying stopped early
+     */
+    void copy(long upToIndex, List<TopicBacklog> toSave, long bytesMax, LongConsumer then) {
+        CopySource unread = new UnreadCopySource(state, messageLog, toSave, upToIndex, clock);
+        long trimIndex = state.queues().trimIndex();
+        List<Progress> sources = Stream.of(pending, unread)
+                .map(source -> new Progress(source, trimIndex))
+                .toList();
+        new Run(sources, upToIndex, bytesMax, then).proceed();
+    }
+
+    /** How far one source has come in a run. */
+    private static final class Progress {
+        final CopySource source;
+        long clearUpTo;
+        boolean started;
+
+        Progress(CopySource source, long clearUpTo) {
+            this.source = source;
+            this.clearUpTo = clearUpTo;
+        }
+    }
+
+    /** The copying before one trim. Its steps run one after another, on changing threads. */
+    private final class Run {
+
+        private final List<Progress> sources;
+        private final LongConsumer then;
+        private long upToIndex;
+        private long bytesLeft;
+        private long stepBytes = STEP_BYTES_MIN;
+        private Optional<String> found = Optional.empty();
+
+        Run(List<Progress> sources, long upToIndex, long bytesMax, LongConsumer then) {
+            this.sources = sources;
+            this.upToIndex = upToIndex;
+            this.bytesLeft = bytesMax;
+            this.then = then;
+        }
+
+        /** Advances the source that holds the trim back the most, until a command is needed or the run is over. */
+        void proceed() {
+            Progress last = last();
+            while (last.clearUpTo < upToIndex && (bytesLeft > 0 || !last.started)) {
+                long startNanos = timers.nanoTime();
+                long startLogBytes = logBytes();
+                CopySource.Step step =
+                        last.source.next(last.clearUpTo + 1, upToIndex, Math.max(1, Math.min(stepBytes, bytesLeft)));
+                last.started = true;
+                last.clearUpTo = Math.max(last.clearUpTo, step.clearBefore());
+                if (step.problem().isPresent()) {
+                    found = step.problem();
+                    upToIndex = Math.min(upToIndex, step.clearAfter());
+                }
+                if (step.command().isPresent()) {
+                    propose(last, step, startNanos, startLogBytes);
+                    return;
+                }
+                last.clearUpTo = step.clearAfter();
+                last = last();
+            }
+            finish();
+        }
+
+        private void propose(Progress source, CopySource.Step step, long startNanos, long startLogBytes) {
+            proposals.propose(
+                    step.command().orElseThrow(),
+                    outcome -> workers.execute(() -> {
+                        // SAVE has the result false if the saved messages changed after the command was built.
+                        if (!(outcome instanceof Outcome.Done<Object> done) || Boolean.FALSE.equals(done.result())) {
+                            log.warn(
+                                    "messages were not copied before a trim, retrying at the next check result={}",
+                                    outcome);
+                            finish();
+                            return;
+                        }
+                        source.clearUpTo = step.clearAfter();
+                        bytesLeft -= step.bytes();
+                        pace(logBytes() - startLogBytes - step.bytes(), timers.nanoTime() - startNanos);
+                    }));
+        }
+
+        private void pace(long othersBytes, long tookNanos) {
+            stepBytes = Math.max(STEP_BYTES_MIN, Math.min(STEP_BYTES_MAX, 2 * othersBytes));
+            if (stepBytes == STEP_BYTES_MIN && bytesLeft > 0 && last().clearUpTo < upToIndex) {
+                timers.schedule(tookNanos, () -> workers.execute(this::proceed));
+            } else {
+                proceed();
+            }
+        }
+
+        private void finish() {
+            if (!found.equals(problem)) {
+                found.ifPresent(text -> log.error("{}", text));
+                problem = found;
+            }
+            then.accept(Math.min(upToIndex, last().clearUpTo));
+        }
+
+        private Progress last() {
+            return sources.stream()
+                    .min(Comparator.comparingLong(progress -> progress.clearUpTo))
+                    .orElseThrow();
+        }
+
+        private long logBytes() {
+            return proposals.raft().status().logBytes();
+        }
+    }
+}

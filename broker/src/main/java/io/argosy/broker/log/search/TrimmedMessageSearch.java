@@ -1,0 +1,44 @@
+package io.argosy.broker.log.search;
+
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/** Searches the messages that survived the trim of their log entries: pending and saved ones, merged in log order. */
+record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch saved) {
+
+    /**
+     * Visits the matching messages between two log positions, in either direction.
+     *
+     * @param visitor returns false to stop the search
+     * @return the position at which to resume if the search reached its time or byte limit
+     */
+    Optional<SearchPosition> messages(
+            SearchMatcher matcher,
+            SearchPosition from,
+            SearchPosition to,
+            BooleanSupplier over,
+            Predicate<MessageLogOccurrence> visitor) {
+        var merge = new Object() {
+            SearchPosition done = from;
+            boolean stopped;
+            Optional<SearchPosition> rest = Optional.empty();
+
+            /** Visits the pending messages before the position, and returns whether the search goes on. */
+            boolean catchUp(SearchPosition position) {
+                rest = pending.messages(matcher, done, position, over, this::visit);
+                done = position;
+                return !stopped && rest.isEmpty();
+            }
+
+            boolean visit(MessageLogOccurrence occurrence) {
+                stopped = !visitor.test(occurrence);
+                return !stopped;
+            }
+        };
+        Optional<SearchPosition> savedRest = saved.messages(
+                matcher, from, to, over, occurrence -> merge.catchUp(occurrence.position()) && merge.visit(occurrence));
+        boolean goesOn = !merge.stopped && merge.rest.isEmpty() && merge.catchUp(savedRest.orElse(to));
+        return goesOn ? savedRest : merge.rest;
+    }
+}

@@ -1,0 +1,51 @@
+package io.argosy.broker.state.queue;
+
+import io.argosy.broker.state.saved.SavedMessageTable;
+import io.argosy.broker.state.saved.SavedRow;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads the saved messages of one response from the state store, several rows at a time. Not thread-safe. */
+public final class SavedRowCursor {
+
+    private final SavedMessageTable saved;
+    private final int topicId;
+    private final int queueId;
+    private final List<ConsecutiveMessageRange> runs;
+    private final long readBytes;
+
+    private List<SavedRow> rows = List.of();
+    private int next;
+
+    /**
+     * @param runs the message ranges that the response may contain, in offset order
+     * @param readBytes the number of bytes after which one read of the store ends
+     */
+    public SavedRowCursor(
+            SavedMessageTable saved, int topicId, int queueId, List<ConsecutiveMessageRange> runs, long readBytes) {
+        this.saved = saved;
+        this.topicId = topicId;
+        this.queueId = queueId;
+        this.runs = runs;
+        this.readBytes = readBytes;
+    }
+
+    /**
+     * Returns the row that holds the range; empty if the range is not saved. Ask for ranges in offset order. May block
+     * on disk I/O.
+     */
+    public Optional<SavedRow> rowOf(ConsecutiveMessageRange run) {
+        for (; next < rows.size(); next++) {
+            if (rows.get(next).contains(topicId, queueId, run.baseOffset())) {
+                return Optional.of(rows.get(next));
+            }
+        }
+        if (!saved.contains(topicId, queueId, run.baseOffset())) {
+            return Optional.empty();
+        }
+        rows = saved.read(
+                topicId, queueId, run.baseOffset(), runs.get(runs.size() - 1).endOffset(), readBytes);
+        next = 0;
+        return rows.stream().findFirst();
+    }
+}

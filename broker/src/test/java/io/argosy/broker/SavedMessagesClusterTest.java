@@ -1,0 +1,220 @@
+package io.argosy.broker;
+
+import static io.argosy.broker.GoldenFeatures.receive;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Compression;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.IfAllFail;
+import io.argosy.proto.v1.RedriveRequest;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.FileSystemDisk;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real clients read saved messages from a replica that got them only through a snapshot. */
+@Timeout(180)
+final class SavedMessagesClusterTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final long LOG_BYTES_MAX = 16 << 20;
+    private static final int QUEUES = 8;
+    private static final int COUNT = 48;
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void quietTopicsAndDeadLettersSurviveAFloodAndASnapshot() throws Exception {
+        RaftConfig.ReplicationLimits limits = RaftConfig.ReplicationLimits.DEFAULT;
+        var smallCache = new RaftConfig.ReplicationLimits(
+                limits.batchBytesMax(),
+                limits.windowBytes(),
+                limits.uncommittedBytesMax(),
+                256 << 10,
+                limits.readerThreads(),
+                limits.catchupBytesPerSecond());
+        var storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 512 << 10, LOG_BYTES_MAX);
+        try (LocalCluster cluster = LocalCluster.create(folder, 3, smallCache, storage, new FileSystemDisk());
+                ArgosyClient client = cluster.client()) {
+            await().atMost(PATIENCE)
+                    .until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
+            int leader = cluster.awaitLeader();
+            int late = leader % 3 + 1;
+            AdminGrpc.AdminBlockingStub admin = cluster.admin(leader);
+            create(admin, client, "wide", TopicType.TOPIC_TYPE_NORMAL);
+            create(admin, client, "steps", TopicType.TOPIC_TYPE_FIFO);
+            create(admin, client, "claims", TopicType.TOPIC_TYPE_NORMAL);
+            OfficialOrders orders = new OfficialOrders(cluster.endpoints());
+            try (var producer = orders.producer()) {
+                orders.send(producer, 0, COUNT);
+            }
+            sendQuietly(client);
+            deadLetterTwoAndRedriveOne(admin, client);
+            cluster.stopBroker(late);
+            long quietUpTo = cluster.broker(leader).node().status().lastIndex();
+
+            try (Producer producer =
+                    client.producer().compression(Compression.NONE).build()) {
+                for (long sent = 0; sent < 3 * LOG_BYTES_MAX / 2; sent += 128 << 10) {
+                    producer.send(Message.of("clicks", new byte[128 << 10]));
+                }
+            }
+            assertThat(cluster.broker(leader).node().status().firstIndex()).isGreaterThan(quietUpTo);
+            cluster.startBroker(late);
+            transferLeadership(cluster, leader, late);
+            assertThat(cluster.broker(late).node().status().firstIndex()).isGreaterThan(quietUpTo);
+
+            assertThat(pull(client, "wide")).isEqualTo(numbersByQueue());
+            assertThat(pull(client, "steps").values().stream()
+                            .mapToInt(List::size)
+                            .sum())
+                    .isEqualTo(COUNT);
+            assertThat(orders.receive(COUNT))
+                    .containsExactlyInAnyOrderElementsOf(IntStream.range(0, COUNT)
+                            .mapToObj(OfficialOrders::text)
+                            .toList());
+            assertThat(consume(client, "walkers", "steps", COUNT))
+                    .isEqualTo(IntStream.range(0, COUNT)
+                            .mapToObj(Integer::toString)
+                            .toList());
+            assertThat(consume(client, "clerks", "claims", 1)).containsExactly("first claim");
+            AdminGrpc.AdminBlockingStub newLeader = cluster.admin(late);
+            RedriveRequest redrive =
+                    RedriveRequest.newBuilder().setGroup("clerks").build();
+            await().atMost(PATIENCE)
+                    .until(() -> newLeader.redriveToGroup(redrive).getMoved() == 1);
+            assertThat(consume(client, "clerks", "claims", 1)).containsExactly("second claim");
+        }
+    }
+
+    private static void create(AdminGrpc.AdminBlockingStub admin, ArgosyClient client, String name, TopicType type) {
+        CreateTopicRequest request = CreateTopicRequest.newBuilder()
+                .setName(name)
+                .setQueueCount(QUEUES)
+                .setType(type)
+                .build();
+        assertThat(admin.createTopic(request).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> client.queues(name).size() == QUEUES);
+    }
+
+    /** Stores multi-queue entries, and compressed batches of a FIFO topic. */
+    private static void sendQuietly(ArgosyClient client) {
+        try (Producer producer = client.producer()
+                .compression(Compression.LZ4)
+                .linger(Duration.ofMinutes(1))
+                .build()) {
+            for (int i = 0; i < COUNT; i++) {
+                byte[] body = Integer.toString(i).getBytes(UTF_8);
+                producer.sendOneWay(
+                        Message.builder("wide", body).queueIndex(i % QUEUES).build());
+                producer.sendOneWay(
+                        Message.builder("steps", body).messageGroup("walk").build());
+                if ((i + 1) % (2 * QUEUES) == 0) {
+                    producer.flush();
+                }
+            }
+        }
+    }
+
+    /** Leaves one dead-letter message, and one unread message that is addressed to a single consumer group. */
+    private static void deadLetterTwoAndRedriveOne(AdminGrpc.AdminBlockingStub admin, ArgosyClient client) {
+        ConfigureGroupRequest oneAttempt = ConfigureGroupRequest.newBuilder()
+                .setName("clerks")
+                .setCreate(true)
+                .setAttempts(1)
+                .setIfAllFail(IfAllFail.IF_ALL_FAIL_GO_ON)
+                .build();
+        assertThat(admin.configureGroup(oneAttempt).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        try (Producer producer = client.producer().build();
+                SimpleConsumer clerks =
+                        client.simpleConsumer("clerks").subscribe("claims").build();
+                SimpleConsumer watchers = client.simpleConsumer("watchers")
+                        .subscribe("%DLQ%clerks")
+                        .build()) {
+            for (String claim : List.of("first claim", "second claim")) {
+                producer.send(Message.of("claims", claim.getBytes(UTF_8)));
+                clerks.changeInvisible(receive(clerks, 1).get(0), Duration.ofMillis(10));
+                receive(watchers, 1);
+            }
+        }
+        RedriveRequest one =
+                RedriveRequest.newBuilder().setGroup("clerks").setMax(1).build();
+        await().atMost(PATIENCE).until(() -> admin.redriveToGroup(one).getMoved() == 1);
+    }
+
+    private static void transferLeadership(LocalCluster cluster, int from, int to) throws Exception {
+        cluster.broker(from)
+                .node()
+                .operations()
+                .setPriority(new ReplicaId(to), 120)
+                .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        await().atMost(PATIENCE).until(() -> cluster.awaitLeader() == to);
+    }
+
+    private static Map<Integer, List<Integer>> numbersByQueue() {
+        Map<Integer, List<Integer>> numbers = new HashMap<>();
+        IntStream.range(0, COUNT)
+                .forEach(i -> numbers.computeIfAbsent(i % QUEUES, queue -> new ArrayList<>())
+                        .add(i));
+        return numbers;
+    }
+
+    /** Fetches a whole topic without committing, and checks that each queue's offsets count up from 0. */
+    private static Map<Integer, List<Integer>> pull(ArgosyClient client, String topic) {
+        Map<Integer, List<Integer>> numbers = new HashMap<>();
+        try (PullConsumer consumer = client.pullConsumer("puller").build()) {
+            client.queues(topic).forEach(queue -> consumer.assign(queue, 0));
+            for (int read = 0; read < COUNT; ) {
+                List<ReceivedMessage> messages = consumer.poll(PATIENCE);
+                assertThat(messages).isNotEmpty();
+                for (ReceivedMessage message : messages) {
+                    List<Integer> queue =
+                            numbers.computeIfAbsent(message.queue().queueId(), id -> new ArrayList<>());
+                    assertThat(message.queueOffset()).isEqualTo(queue.size());
+                    queue.add(Integer.parseInt(new String(message.body(), UTF_8)));
+                    read++;
+                }
+            }
+        }
+        return numbers;
+    }
+
+    private static List<String> consume(ArgosyClient client, String group, String topic, int count) {
+        List<String> bodies = new ArrayList<>();
+        try (SimpleConsumer consumer =
+                client.simpleConsumer(group).subscribe(topic).build()) {
+            while (bodies.size() < count) {
+                for (ReceivedMessage message : receive(consumer, 1)) {
+                    bodies.add(new String(message.body(), UTF_8));
+                    consumer.ack(message);
+                }
+            }
+        }
+        return bodies;
+    }
+}

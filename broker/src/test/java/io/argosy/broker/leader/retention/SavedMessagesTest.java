@@ -1,0 +1,493 @@
+package io.argosy.broker.leader.retention;
+
+import static io.argosy.broker.leader.retention.SavingLeader.save;
+import static io.argosy.broker.leader.retention.SavingLeader.saveAndTrimAll;
+import static io.argosy.broker.leader.retention.SavingLeader.trim;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.state.command.CancelPendingMessage;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConditionalEnqueue;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.PublishMultiQueue;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.SaveMessages;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.group.ProgressChange;
+import io.argosy.broker.state.group.UpdateConsumerProgress;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.saved.SavedQueue;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.SystemProperties;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ProposeResult;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Saving unread messages before a trim, reading them, and releasing them. */
+class SavedMessagesTest {
+
+    private static final int QUIET = 1;
+    private static final int FLOOD = 2;
+    private static final int QUEUES = 4;
+    private static final int LOG_BYTES_MAX = 400_000;
+    private static final Duration RETENTION = Duration.ofDays(3);
+
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private LeaderUnderTest leader = new LeaderUnderTest(store);
+    private LogRetention retention = retention();
+    private int sequence;
+
+    @BeforeEach
+    void createTopics() {
+        leader.commit(new RaiseFeatureLevel(now(), Feature.LEVEL_SUPPORTED));
+        leader.commit(new CreateTopic(now(), "quiet", QUEUES, RETENTION));
+        leader.commit(new CreateTopic(now(), "flood", 1, RETENTION));
+    }
+
+    private LogRetention retention() {
+        LogCapacity capacity = LogCapacity.fixed(LOG_BYTES_MAX);
+        return new LogRetention(
+                leader.raft,
+                leader.messageLog,
+                leader.state,
+                leader.proposals,
+                leader.reserves(capacity, group -> false),
+                new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues, leader.queues::trims, () -> 0),
+                (deleted, full, then) -> then.run(),
+                leader.copier(),
+                RetentionConfig.of(capacity, 10_000),
+                leader.clock);
+    }
+
+    private long now() {
+        return leader.nowMillis.get();
+    }
+
+    private PublishBatch batch(int topicId, int queueId, int messages, int messageBytes) {
+        var batch =
+                new PublishBatch.Builder(topicId, queueId, now(), ClientHash.NONE, messages, messages * messageBytes);
+        for (int i = 0; i < messages; i++) {
+            ByteBuffer message = Message.newBuilder()
+                    .setSystemProperties(
+                            SystemProperties.newBuilder().setMessageId(Integer.toString(100_000 + ++sequence)))
+                    .setBody(ByteString.copyFrom(new byte[messageBytes - (messageBytes > 139 ? 13 : 12)]))
+                    .build()
+                    .toByteString()
+                    .asReadOnlyByteBuffer();
+            batch.add(message, 0, messageBytes, 0);
+        }
+        return batch.build();
+    }
+
+    private long publish(int queueId, int messageBytes) {
+        return leader.commit(batch(QUIET, queueId, 1, messageBytes));
+    }
+
+    private CompactBatch compact(int queueId, int messages, int bodyBytes, boolean delayed) {
+        CompactBatchBuilder builder = new CompactBatchBuilder(new byte[messages * bodyBytes], "host");
+        for (int i = 0; i < messages; i++) {
+            builder.add(ByteBuffer.allocate(bodyBytes).putInt(0, ++sequence));
+            if (delayed) {
+                builder.due(now() + 1000);
+            }
+        }
+        ByteBuffer sealed = builder.seal(new CompactBatchBuilder.HeaderFields(queueId, sequence, 1, now(), 1, sequence))
+                .toByteBuffer();
+        byte[] bytes = new byte[sealed.remaining()];
+        sealed.get(bytes);
+        CompactBatch.stamp(bytes, 0, now(), QUIET);
+        return CompactBatch.of(ByteBuffer.wrap(bytes));
+    }
+
+    private void publishToAllQueues(int bodyBytes) {
+        leader.commit(new PublishMultiQueue(
+                now(),
+                IntStream.range(0, QUEUES)
+                        .mapToObj(queueId -> compact(queueId, 2, bodyBytes, false))
+                        .toList()));
+    }
+
+    /** Enqueues a delayed batch of which every second message was canceled. */
+    private void releaseWithGaps(int queueId, int messages, int bodyBytes) {
+        CompactBatch batch = compact(queueId, messages, bodyBytes, true);
+        long ticket = PendingMessage.ticket(leader.commit(new StorePendingBatch(now(), "", "quiet", batch)), 0);
+        for (int i = 0; i < messages; i += 2) {
+            leader.commit(new CancelPendingMessage(now(), ticket + i, QUIET));
+        }
+        leader.commit(new ReleasePendingBatch(now(), ticket, batch));
+    }
+
+    private void sendAtomically(int queueId) {
+        var targets = List.of(
+                new ConditionalEnqueue.QueueTarget(FLOOD, 0, 2), new ConditionalEnqueue.QueueTarget(QUIET, queueId, 1));
+        leader.commit(new ConditionalEnqueue(
+                now(), new ConditionalEnqueue.AtomicSend(targets, List.of()), batch(FLOOD, 0, 3, 40)));
+    }
+
+    /** Writes the given number of bytes to the busy topic, and checks retention as the broker does. */
+    private void flood(long bytes) {
+        for (long sent = 0; sent < bytes; sent += 4000) {
+            leader.commit(batch(FLOOD, 0, 1, 4000));
+            retention.check();
+            assertThat(retention.gate().closed()).isEmpty();
+        }
+    }
+
+    private void checkAfter(Duration time) {
+        leader.nowMillis.addAndGet(time.toMillis());
+        retention.check();
+        retention.check();
+    }
+
+    private List<StoredMessage> messages(int queueId) {
+        return leader.messages(QUIET, queueId);
+    }
+
+    private <C> List<C> commands(Command.Kind kind, Function<ByteBuffer, C> decoder) {
+        return leader.raft.entries().stream()
+                .filter(entry -> entry.type() == EntryType.COMMAND && Command.kindOf(entry.payload()) == kind)
+                .map(entry -> decoder.apply(entry.payload()))
+                .toList();
+    }
+
+    private int storedRows() {
+        int[] rows = {0};
+        store.scan(Family.SAVED, new byte[0], new byte[] {(byte) 0xff}, (key, value) -> ++rows[0] > 0);
+        return rows[0];
+    }
+
+    private void seek(String group, int queueId, long offset) {
+        GroupQueueKey queue = new GroupQueueKey(group, QUIET, queueId);
+        leader.commit(new UpdateConsumerProgress(
+                now(),
+                List.of(),
+                List.of(new UpdateConsumerProgress.QueueChange(queue, new ProgressChange.OffsetReset(offset, 0)))));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void unreadMessagesOfEveryKindOfEntrySurviveFloodsAndRestarts(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        Map<Integer, List<StoredMessage>> expected = new HashMap<>();
+        for (int round = 0; round < 40; round++) {
+            int queueId = random.nextInt(QUEUES);
+            switch (random.nextInt(5)) {
+                case 0 -> leader.commit(batch(QUIET, queueId, 3, 30));
+                case 1 -> {
+                    ByteBuffer payload = compact(queueId, 3, 8, false).bytes();
+                    leader.raft.propose(payload, LogEntry.crcOf(payload), result -> {});
+                }
+                case 2 -> publishToAllQueues(8);
+                case 3 -> releaseWithGaps(queueId, 4, random.nextBoolean() ? 8 : 200);
+                default -> sendAtomically(queueId);
+            }
+            for (int each = 0; each < QUEUES; each++) {
+                List<StoredMessage> known = expected.computeIfAbsent(each, id -> new ArrayList<>());
+                List<StoredMessage> now = messages(each);
+                assertThat(now.subList(0, known.size())).isEqualTo(known);
+                known.addAll(now.subList(known.size(), now.size()));
+            }
+            flood(random.nextInt(LOG_BYTES_MAX / 6));
+            if (random.nextInt(8) == 0) {
+                leader.machine.flush();
+                long now = now();
+                leader = new LeaderUnderTest(store, leader.raft.entries());
+                leader.nowMillis.set(now);
+                retention = retention();
+            }
+            leader.nowMillis.addAndGet(1000);
+        }
+        flood(LOG_BYTES_MAX);
+
+        assertThat(leader.queues.minOffset(FLOOD, 0)).isPositive();
+        expected.forEach((queueId, all) -> {
+            assertThat(messages(queueId)).isEqualTo(all);
+            assertThat(leader.queues.firstInLog(QUIET, queueId)).isEqualTo(all.size());
+            StoredMessage last = all.get(all.size() - 1);
+            assertThat(leader.queues.offsetAt(QUIET, queueId, last.timestampMillis()))
+                    .isEqualTo(all.stream()
+                            .filter(message -> message.timestampMillis() < last.timestampMillis())
+                            .count());
+        });
+    }
+
+    @Test
+    void onlyTheUnreadQueueOfAnEntryIsSaved() {
+        for (int i = 0; i < 10; i++) {
+            publishToAllQueues(500);
+        }
+        IntStream.range(1, QUEUES).forEach(queueId -> leader.commit(Consumers.read("g", QUIET, queueId, 20)));
+
+        saveAndTrimAll(leader);
+
+        assertThat(leader.state.saved().bytesOf(QUIET)).isBetween(10_000L, 12_000L);
+        assertThat(messages(0)).hasSize(20);
+        assertThat(messages(1)).isEmpty();
+    }
+
+    @Test
+    void aBatchWithCanceledMessagesIsNotSavedOncePerRange() {
+        releaseWithGaps(0, 100, 1000);
+
+        saveAndTrimAll(leader);
+
+        assertThat(messages(0)).hasSize(50);
+        assertThat(leader.state.saved().bytesOf(QUIET)).isBetween(50_000L, 65_000L);
+    }
+
+    @Test
+    void manyTinyEntriesAreSavedWithOneCommand() {
+        for (int i = 0; i < 2000; i++) {
+            publish(i % QUEUES, 20);
+            leader.commit(batch(FLOOD, 0, 1, 20));
+        }
+        leader.commit(Consumers.read("g", FLOOD, 0, 2000));
+
+        saveAndTrimAll(leader);
+
+        assertThat(commands(Command.Kind.SAVE, SaveMessages::decode))
+                .singleElement()
+                .satisfies(save -> assertThat(save.count()).isEqualTo(2000));
+    }
+
+    @Test
+    void aQueueWithoutNewMessagesCostsLaterTrimsNoCommand() {
+        publish(0, 100);
+        saveAndTrimAll(leader);
+        long last = leader.raft.status().lastIndex();
+
+        assertThat(save(leader, last, Long.MAX_VALUE)).isEqualTo(last);
+
+        assertThat(leader.raft.status().lastIndex()).isEqualTo(last);
+    }
+
+    @Test
+    void aTrimStopsBeforeTheFirstUnsavedMessageOfASavedQueue() {
+        publish(0, 100);
+        saveAndTrimAll(leader);
+        leader.commit(batch(FLOOD, 0, 1, 100));
+        long next = publish(0, 100);
+
+        trim(leader, next);
+
+        assertThat(leader.queues.trimIndex()).isEqualTo(next - 1);
+        assertThat(messages(0)).hasSize(2);
+    }
+
+    @Test
+    void aMessageThatArrivesWhileSavingNeitherIsLostNorStopsTheTrim() {
+        long first = publish(0, 100);
+        leader.raft.hold();
+        leader.proposals.propose(batch(FLOOD, 0, 1, 100), outcome -> {});
+        leader.proposals.propose(batch(QUIET, 0, 1, 100), outcome -> {});
+        save(leader, first, Long.MAX_VALUE);
+        leader.raft.release();
+
+        trim(leader, first + 2);
+        assertThat(leader.queues.trimIndex()).isEqualTo(first);
+        trim(leader, save(leader, first + 1, Long.MAX_VALUE));
+        assertThat(leader.queues.trimIndex()).isEqualTo(first + 1);
+        saveAndTrimAll(leader);
+
+        assertThat(messages(0)).hasSize(2);
+        assertThat(storedRows()).isEqualTo(3);
+    }
+
+    @Test
+    void savingStopsAtItsBudgetAndTheNextLeaderResumes() {
+        List<Long> indexes =
+                IntStream.range(0, 20).mapToObj(i -> publish(i % 2, 1000)).toList();
+        List<StoredMessage> before = messages(1);
+
+        long clearUpTo = save(leader, indexes.get(19), 5000);
+        assertThat(clearUpTo).isEqualTo(indexes.get(4));
+        trim(leader, indexes.get(19));
+        assertThat(leader.queues.trimIndex()).isEqualTo(clearUpTo);
+        leader.machine.flush();
+        leader = new LeaderUnderTest(store, leader.raft.entries());
+        saveAndTrimAll(leader);
+
+        assertThat(messages(1)).isEqualTo(before);
+        assertThat(storedRows()).isEqualTo(20);
+    }
+
+    @Test
+    void aRejectedCommandKeepsTheTrimBeforeItsMessages() {
+        long index = publish(0, 100);
+        leader.raft.refuseWith(new ProposeResult.NotLeader(Optional.empty()));
+
+        assertThat(save(leader, index, Long.MAX_VALUE)).isEqualTo(index - 1);
+    }
+
+    @Test
+    void aRepeatedCommandHasNoEffectEvenAfterItsMessagesWereReleased() {
+        publish(0, 100);
+        save(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
+        SaveMessages save = commands(Command.Kind.SAVE, SaveMessages::decode).get(0);
+        saveAndTrimAll(leader);
+        long bytes = leader.state.saved().totalBytes();
+
+        assertThat(leader.commit(save, Boolean.class)).isFalse();
+        assertThat(leader.state.saved().totalBytes()).isEqualTo(bytes);
+
+        leader.commit(Consumers.read("g", QUIET, 0, 1));
+        checkAfter(Duration.ofSeconds(5));
+        assertThat(leader.commit(save, Boolean.class)).isFalse();
+        assertThat(messages(0)).isEmpty();
+    }
+
+    @Test
+    void anUnreadableEntryStopsTheTrimAndNamesAWayOut() {
+        long index = publish(0, 100);
+        publish(0, 100);
+        leader.commit(Consumers.read("g", QUIET, 0, 0));
+        leader.raft.loseUpTo(index);
+        while (retention.gate().closed().isEmpty()) {
+            leader.commit(batch(FLOOD, 0, 1, 4000));
+            retention.check();
+        }
+
+        assertThat(leader.queues.trimIndex()).isEqualTo(index - 1);
+        assertThat(retention.gate().closed().orElseThrow())
+                .contains("entry " + index, "topic quiet (queue 0, offsets below 1)", "argosy group seek");
+
+        seek("g", 0, 1);
+        IntStream.range(0, 10).forEach(i -> retention.check());
+
+        assertThat(retention.gate().closed()).isEmpty();
+        assertThat(messages(0)).extracting(StoredMessage::offset).containsExactly(1L);
+    }
+
+    @Test
+    void readMessagesAreReleasedWithoutATrim() {
+        IntStream.range(0, 5).forEach(i -> leader.commit(batch(QUIET, 0, 2, 100)));
+        saveAndTrimAll(leader);
+        long bytes = leader.state.saved().bytesOf(QUIET);
+
+        leader.commit(Consumers.read("g", QUIET, 0, 5));
+        checkAfter(Duration.ofSeconds(5));
+        assertThat(leader.queues.minOffset(QUIET, 0)).isEqualTo(4);
+        assertThat(leader.state.saved().bytesOf(QUIET)).isEqualTo(bytes * 3 / 5);
+        assertThat(storedRows()).isEqualTo(3);
+
+        seek("g", 0, 8);
+        checkAfter(Duration.ofSeconds(5));
+        assertThat(leader.state.saved().bytesOf(QUIET)).isEqualTo(bytes / 5);
+
+        seek("g", 0, 10);
+        checkAfter(Duration.ofSeconds(5));
+        assertThat(leader.queues.minOffset(QUIET, 0)).isEqualTo(10);
+        assertThat(leader.state.saved().bytesByTopic()).isEmpty();
+        assertThat(storedRows()).isZero();
+    }
+
+    @Test
+    void savedMessagesExpireWithTheRetentionOfTheirTopic() {
+        publish(0, 100);
+        leader.nowMillis.addAndGet(Duration.ofDays(1).toMillis());
+        publish(0, 100);
+        saveAndTrimAll(leader);
+
+        checkAfter(Duration.ofDays(2).plusMinutes(1));
+        assertThat(messages(0)).extracting(StoredMessage::offset).containsExactly(1L);
+
+        checkAfter(Duration.ofDays(1));
+        assertThat(messages(0)).isEmpty();
+        assertThat(storedRows()).isZero();
+    }
+
+    @Test
+    void aTrimByAgeSavesNothing() {
+        publish(0, 100);
+
+        checkAfter(RETENTION.plusMinutes(1));
+
+        assertThat(messages(0)).isEmpty();
+        assertThat(commands(Command.Kind.SAVE, SaveMessages::decode)).isEmpty();
+    }
+
+    @Test
+    void aTopicThatOutgrowsThePoolLosesItsSavedMessagesOnlyAtTheNextTrim() {
+        publish(0, 100);
+        flood(LOG_BYTES_MAX);
+        while (retention.isShortOfSpace()) {
+            retention.check();
+        }
+        trim(leader, leader.raft.status().lastIndex());
+        IntStream.range(0, 20).forEach(i -> publish(0, LOG_BYTES_MAX / 100));
+
+        checkAfter(Duration.ofMinutes(1));
+        assertThat(messages(0)).hasSize(21);
+
+        flood(LOG_BYTES_MAX);
+        // The topic is protected again once the trims have left few enough of its messages.
+        assertThat(leader.queues.minOffset(QUIET, 0)).isGreaterThan(10);
+        assertThat(leader.state.saved().totalBytes()).isLessThanOrEqualTo(LOG_BYTES_MAX / 10);
+    }
+
+    @Test
+    void anOffsetResetToBeforeTheSavedMessagesSavesTheEarlierOnesToo() {
+        IntStream.range(0, 4).forEach(i -> publish(0, 100));
+        leader.commit(Consumers.read("g", QUIET, 0, 2));
+        save(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
+        assertThat(leader.state.saved().find(QUIET, 0).map(SavedQueue::firstOffset))
+                .contains(2L);
+
+        seek("g", 0, 1);
+        flood(LOG_BYTES_MAX);
+
+        assertThat(messages(0)).extracting(StoredMessage::offset).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void purgingATopicDeletesItsSavedMessagesAndFreesTheTrim() {
+        publish(0, 100);
+        saveAndTrimAll(leader);
+        long next = publish(0, 100);
+
+        leader.commit(new DeleteTopic(now(), "quiet"));
+        trim(leader, next);
+
+        assertThat(leader.queues.trimIndex()).isEqualTo(next);
+        assertThat(leader.state.saved().queues()).isEmpty();
+        assertThat(storedRows()).isZero();
+    }
+
+    @Test
+    void theIndexOfSavedMessagesSurvivesTheCleanupOfTrimmedRows() {
+        IntStream.range(0, 50).forEach(i -> publish(0, 20));
+        saveAndTrimAll(leader);
+
+        IntStream.range(0, 50).forEach(i -> leader.commit(batch(FLOOD, 0, 1, 20)));
+
+        assertThat(messages(0)).hasSize(50);
+    }
+}
