@@ -42,7 +42,18 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
         CreateTopicResponse answer =
                 scope.ask(chosen, AdminGrpc.getCreateTopicMethod(), request, "creating topic " + name);
         awaitRoute(name, Map.of(chosen, answer.getTopic().getQueueCount()));
-        return AdminBrokerGroupTargets.isDone(answer);
+        boolean created = AdminBrokerGroupTargets.isDone(answer);
+        if (created) {
+            requireReserve(
+                    request.getReserveBytes(), chosen, answer.getTopic(), "the topic was created without a reserve: ");
+        }
+        return created;
+    }
+
+    private static void requireReserve(long reserveBytes, String brokerGroup, TopicInfo result, String effect) {
+        TopicChangePlanner.ignoredReserve(reserveBytes, brokerGroup, result).ifPresent(problem -> {
+            throw new ArgosyException.Refused(effect + problem, Code.UNSUPPORTED_VALUE);
+        });
     }
 
     void alter(AlterTopicRequest change) {
@@ -61,6 +72,14 @@ record TopicAdmin(AdminBrokerGroupTargets scope) {
         whole.problem().ifPresent(problem -> {
             throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
         });
+        TopicChangePlanner.reserveCheck(change)
+                .ifPresent(check -> scope.askEach(
+                                places.keySet(),
+                                AdminGrpc.getAlterTopicMethod(),
+                                any -> check,
+                                "altering topic " + name)
+                        .forEach((where, answer) -> requireReserve(
+                                check.getReserveBytes(), where, answer.getTopic(), "nothing was changed: ")));
         Map<String, AlterTopicRequest> requests =
                 whole.requests(scope.calls().now().toEpochMilli());
         Map<String, AlterTopicResponse> done = scope.askEach(

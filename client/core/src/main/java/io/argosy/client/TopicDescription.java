@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  * @param brokerGroups the names of the broker groups that host the topic
  * @param queues the total number of queues
  * @param messages the number of messages that can currently be read
+ * @param reserveBytes the topic's reserve in each broker group; 0 if it has none
  */
 public record TopicDescription(
         String name,
@@ -23,7 +24,21 @@ public record TopicDescription(
         Duration retention,
         TopicOptions.Type type,
         Permission permission,
-        WhenFull whenFull) {
+        WhenFull whenFull,
+        long reserveBytes) {
+
+    /** Creates the description of a topic without a reserve. */
+    public TopicDescription(
+            String name,
+            List<String> brokerGroups,
+            int queues,
+            long messages,
+            Duration retention,
+            TopicOptions.Type type,
+            Permission permission,
+            WhenFull whenFull) {
+        this(name, brokerGroups, queues, messages, retention, type, permission, whenFull, 0);
+    }
 
     public TopicDescription {
         brokerGroups = List.copyOf(brokerGroups);
@@ -46,7 +61,8 @@ public record TopicDescription(
                 },
                 topic.getWhenFull() == io.argosy.proto.v1.WhenFull.WHEN_FULL_REFUSE
                         ? WhenFull.REFUSE
-                        : WhenFull.DELETE_OLDEST);
+                        : WhenFull.DELETE_OLDEST,
+                topic.getReserveBytes());
     }
 
     /**
@@ -64,6 +80,7 @@ public record TopicDescription(
                 retention,
                 type,
                 permission,
-                whenFull);
+                whenFull,
+                reserveBytes);
     }
 }

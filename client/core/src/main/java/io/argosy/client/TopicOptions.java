@@ -80,6 +80,17 @@ public final class TopicOptions {
                 request.toBuilder().setWhenFull(io.argosy.proto.v1.WhenFull.valueOf("WHEN_FULL_" + what.name())));
     }
 
+    /**
+     * Sets aside a part of the reserve pool for the topic's unconsumed messages, in each broker group that hosts it. A
+     * topic with {@link WhenFull#REFUSE} rejects new messages once they fill the reserve. The value 0 removes the reserve.
+     */
+    public TopicOptions reserveBytes(long bytes) {
+        if (bytes < 0) {
+            throw new IllegalArgumentException("reserveBytes must not be negative, but was " + bytes);
+        }
+        return new TopicOptions(request.toBuilder().setReserveBytes(bytes));
+    }
+
     AlterTopicRequest toAlter(String topic) {
         return request.toBuilder().setName(topic).build();
     }
@@ -95,6 +106,7 @@ public final class TopicOptions {
                 .setRetentionMillis(request.getRetentionMillis())
                 .setType(request.getType())
                 .setWhenFull(request.getWhenFull())
+                .setReserveBytes(request.getReserveBytes())
                 .build();
     }
 }

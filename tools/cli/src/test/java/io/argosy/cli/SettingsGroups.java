@@ -16,6 +16,8 @@ import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ListClientsResponse;
 import io.argosy.proto.v1.ListMissingRightsRequest;
 import io.argosy.proto.v1.ListMissingRightsResponse;
+import io.argosy.proto.v1.ListTopicsRequest;
+import io.argosy.proto.v1.ListTopicsResponse;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 import io.argosy.proto.v1.ReplaceSettingsResponse;
 import io.argosy.proto.v1.ReplicaView;
@@ -194,6 +196,15 @@ public final class SettingsGroups implements AutoCloseable {
             synchronized (groups) {
                 incomplete = true;
             }
+        }
+
+        @Override
+        public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> answers) {
+            answer(
+                    answers,
+                    ListTopicsResponse.newBuilder()
+                            .setStatus(status(AdminCode.ADMIN_CODE_OK))
+                            .build());
         }
 
         @Override

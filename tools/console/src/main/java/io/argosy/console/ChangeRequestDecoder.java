@@ -130,7 +130,7 @@ final class ChangeRequestDecoder {
     private ClusterChange createTopic() {
         CommandFailure.usageIf(!text("--type").matches("|normal|fifo"), "--type must be normal or fifo");
         TopicType type = text("--type").equals("fifo") ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_UNSPECIFIED;
-        return new CreateTopic(name(), number("--queues"), null, null, WhenFull.WHEN_FULL_UNSPECIFIED, type, false);
+        return new CreateTopic(name(), number("--queues"), null, null, WhenFull.WHEN_FULL_UNSPECIFIED, 0, type, false);
     }
 
     private ClusterChange alterTopic() {

@@ -113,6 +113,7 @@ public final class AdminResponses {
                 .setType(TopicProtoConverter.toProto(topic.type()))
                 .setPermission(TopicProtoConverter.toProto(topic.permission()))
                 .setChangedMillis(topic.changedMillis())
+                .setReserveBytes(topic.reserveBytes())
                 .setOldRetentionMillis(old.retention().toMillis())
                 .setOldRetentionUntilMillis(old.untilMillis())
                 .build();

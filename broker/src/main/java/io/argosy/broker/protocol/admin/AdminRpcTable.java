@@ -9,7 +9,6 @@ import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ChangeMembershipRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
@@ -63,20 +62,25 @@ final class AdminRpcTable {
         this.others = others;
 
         TopicHandler topics = new TopicHandler(parts, clock);
+        TopicReserveAdmission reserves = new TopicReserveAdmission(parts);
         row(
                 AdminGrpc.getCreateTopicMethod(),
-                topic(Action.MANAGE, CreateTopicRequest::getName),
+                RequiredAccess.rights(request -> reserves.permissions(request.getName(), request.getReserveBytes())),
                 AuditRule.ofTopic("create topic"),
                 withinQuota(Resource.TOPIC, request -> List.of(request.getName()), topics::createTopic));
         row(
                 AdminGrpc.getAlterTopicMethod(),
-                topic(Action.MANAGE, AlterTopicRequest::getName),
-                AuditRule.ofTopic("alter topic"),
+                RequiredAccess.rights(request -> reserves.permissions(request.getName(), request.getReserveBytes())),
+                AuditRule.ofTopic("alter topic", AlterTopicRequest::getCheckReserveOnly),
                 topics::alterTopic);
         row(
                 AdminGrpc.getSpreadTopicMethod(),
                 RequiredAccess.rights(request -> Stream.concat(
-                                Stream.of(topic(Action.MANAGE, request.getName())),
+                                reserves
+                                        .permissions(
+                                                request.getName(),
+                                                request.getLike().getReserveBytes())
+                                        .stream(),
                                 request.getReadersList().stream()
                                         .map(reader -> group(Action.DESCRIBE, reader.getGroup())))
                         .toList()),

@@ -79,6 +79,12 @@ final class ClusterSettingsDiff {
         before.getNamespacesList().stream()
                 .filter(namespace -> !after.getNamespacesList().contains(namespace))
                 .forEach(namespace -> changes.add("delete namespace " + namespace));
+        for (String namespace : after.getNamespacesList()) {
+            long bytes = after.getNamespaceReservesOrDefault(namespace, 0);
+            if (bytes != before.getNamespaceReservesOrDefault(namespace, 0)) {
+                changes.add("namespace " + namespace + " reserve bytes " + (bytes == 0 ? "none" : bytes));
+            }
+        }
         if (!before.getLockedKeysList().equals(after.getLockedKeysList())) {
             changes.add("key of the users' secrets");
         }

@@ -37,7 +37,8 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
         DescribeSettingsResponse.Builder response = DescribeSettingsResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
                 .setReady(parts.state().features().isOn(Feature.SHARED_SETTINGS))
-                .setEnforcesTenantLimits(parts.state().features().isOn(Feature.TENANT_LIMITS));
+                .setEnforcesTenantLimits(parts.state().features().isOn(Feature.TENANT_LIMITS))
+                .setEnforcesReserves(parts.state().features().isOn(Feature.RESERVES));
         parts.state()
                 .settings()
                 .current()
@@ -71,6 +72,9 @@ record ClusterSettingsHandler(AdminDependencies parts, InstantSource clock) {
             return;
         }
         if (ClusterSettingsValidator.addsTenantLimits(current(), next) && call.lacks(Feature.TENANT_LIMITS)) {
+            return;
+        }
+        if (ClusterSettingsValidator.addsReserves(current(), next) && call.lacks(Feature.RESERVES)) {
             return;
         }
         ReplaceClusterSettings command = ClusterSettingsConverter.command(

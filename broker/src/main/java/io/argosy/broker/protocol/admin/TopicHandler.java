@@ -12,6 +12,7 @@ import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RetentionGracePeriod;
 import io.argosy.broker.state.command.SettingsTimestamp;
 import io.argosy.broker.state.command.TopicPermission;
+import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
@@ -70,6 +71,16 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                     + " another broker group");
 
     void createTopic(CreateTopicRequest request, AdminCall<CreateTopicResponse> call) {
+        long bytes = request.getReserveBytes();
+        reserves().admit(request.getName(), bytes != 0, bytes, call, reserve -> create(request, reserve, call));
+    }
+
+    private TopicReserveAdmission reserves() {
+        return new TopicReserveAdmission(parts);
+    }
+
+    private void create(
+            CreateTopicRequest request, Optional<TopicReserve> reserve, AdminCall<CreateTopicResponse> call) {
         int queueCount = request.getQueueCount() == 0
                 ? parts.leading().topicDefaults().autoCreate().queueCount()
                 : request.getQueueCount();
@@ -90,16 +101,30 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
         if (call.isInvalid(problem)) {
             return;
         }
-        boolean chosen = request.getRetentionMillis() != 0 || whenFull != FullLogPolicy.DELETE_OLDEST;
+        boolean chosen =
+                request.getRetentionMillis() != 0 || whenFull != FullLogPolicy.DELETE_OLDEST || reserve.isPresent();
         long changedMillis = chosen ? call.changeTime(SettingsTimestamp.CREATION, clock.millis()) : 0;
         call.change(
                 new CreateTopic(
-                        clock.millis(), request.getName(), queueCount, retention, whenFull, type, changedMillis),
+                        clock.millis(),
+                        request.getName(),
+                        queueCount,
+                        retention,
+                        whenFull,
+                        type,
+                        changedMillis,
+                        reserve),
                 TopicCommandOutcome.class,
                 this::created);
     }
 
     void spreadTopic(SpreadTopicRequest request, AdminCall<CreateTopicResponse> call) {
+        long bytes = request.getLike().getReserveBytes();
+        reserves().admit(request.getName(), bytes != 0, bytes, call, reserve -> spread(request, reserve, call));
+    }
+
+    private void spread(
+            SpreadTopicRequest request, Optional<TopicReserve> reserve, AdminCall<CreateTopicResponse> call) {
         if (call.lacks(Feature.SPREAD)) {
             return;
         }
@@ -123,7 +148,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                 .map(TopicProtoConverter::reader)
                 .toList();
         call.change(
-                new ExtendTopicToBrokerGroup(clock.millis(), request.getName(), settings, readers),
+                new ExtendTopicToBrokerGroup(clock.millis(), request.getName(), settings.withReserve(reserve), readers),
                 TopicCommandOutcome.class,
                 this::created);
     }
@@ -165,29 +190,61 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
     }
 
     /** Converts the failed outcome of a topic command to an error status. */
-    private static AdminStatus failure(TopicCommandOutcome outcome) {
+    private AdminStatus failure(TopicCommandOutcome outcome) {
         if (outcome instanceof TopicCommandOutcome.Missing missing) {
             return noSuchTopic(missing.name());
         }
         if (outcome instanceof TopicCommandOutcome.TooManyQueues) {
             return TOO_MANY_QUEUES;
         }
+        if (outcome instanceof TopicCommandOutcome.ReserveTooLarge tooLarge) {
+            return reserves().rejection(tooLarge);
+        }
         throw new AssertionError(outcome);
     }
 
     void alterTopic(AlterTopicRequest request, AdminCall<AlterTopicResponse> call) {
+        reserves().admit(request.getName(), request.hasReserveBytes(), request.getReserveBytes(), call, reserve -> {
+            if (request.getCheckReserveOnly()) {
+                call.respond(checked(request.getName(), reserve));
+            } else {
+                alter(request, reserve, call);
+            }
+        });
+    }
+
+    /** Returns the response that a change of the reserve would get now. */
+    private AlterTopicResponse checked(String name, Optional<TopicReserve> reserve) {
+        Optional<TopicView> topic = parts.topics().topic(name);
+        Optional<AdminStatus> problem = topic.isEmpty()
+                ? Optional.of(noSuchTopic(name))
+                : reserve.flatMap(wanted -> parts.topics().reserveProblem(name, wanted))
+                        .map(this::failure);
+        if (problem.isPresent()) {
+            return AlterTopicResponse.newBuilder().setStatus(problem.get()).build();
+        }
+        TopicInfo.Builder info = AdminResponses.info(topic.orElseThrow(), clock.millis()).toBuilder();
+        reserve.map(TopicReserve::bytes).ifPresent(info::setReserveBytes);
+        return AlterTopicResponse.newBuilder()
+                .setStatus(AdminResponses.OK)
+                .setTopic(info)
+                .build();
+    }
+
+    private void alter(AlterTopicRequest request, Optional<TopicReserve> reserve, AdminCall<AlterTopicResponse> call) {
         if (call.lacks(Feature.SETTINGS)) {
             return;
         }
         Optional<Duration> retention =
                 Optional.of(Duration.ofMillis(request.getRetentionMillis())).filter(time -> !time.isZero());
         TopicSettings settings = new TopicSettings(
-                TopicProtoConverter.whenFull(request.getWhenFull()),
-                retention,
-                TopicProtoConverter.type(request.getType()),
-                TopicProtoConverter.permission(request.getPermission()),
-                request.getQueueCount() == 0 ? OptionalInt.empty() : OptionalInt.of(request.getQueueCount()),
-                OptionalInt.empty());
+                        TopicProtoConverter.whenFull(request.getWhenFull()),
+                        retention,
+                        TopicProtoConverter.type(request.getType()),
+                        TopicProtoConverter.permission(request.getPermission()),
+                        request.getQueueCount() == 0 ? OptionalInt.empty() : OptionalInt.of(request.getQueueCount()),
+                        OptionalInt.empty())
+                .withReserve(reserve);
         if (!settings.isOfLevel2() && call.lacks(Feature.ORDER)) {
             return;
         }
@@ -226,7 +283,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                 .sum();
     }
 
-    private static AlterTopicResponse altered(TopicCommandOutcome outcome, long nowMillis, long tooOld) {
+    private AlterTopicResponse altered(TopicCommandOutcome outcome, long nowMillis, long tooOld) {
         AlterTopicResponse.Builder response = AlterTopicResponse.newBuilder();
         if (outcome instanceof TopicCommandOutcome.Altered altered) {
             return response.setStatus(AdminResponses.OK)
@@ -246,7 +303,7 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
                 outcome -> deleted(outcome, untilMillis));
     }
 
-    private static DeleteTopicResponse deleted(TopicCommandOutcome outcome, long untilMillis) {
+    private DeleteTopicResponse deleted(TopicCommandOutcome outcome, long untilMillis) {
         DeleteTopicResponse.Builder response = DeleteTopicResponse.newBuilder();
         return outcome instanceof TopicCommandOutcome.Deleted
                 ? response.setStatus(AdminResponses.OK)

@@ -59,6 +59,9 @@ public final class ClusterSettingsValidator {
                 return problem;
             }
         }
+        if (settings.getNamespaceReservesMap().values().stream().anyMatch(bytes -> bytes <= 0)) {
+            return Optional.of("the reserve of a namespace must be a positive size");
+        }
         if (settings.getAccess() == AccessMode.ACCESS_MODE_ON
                 && settings.getUsersList().stream().noneMatch(user -> user.getSuperuser() && !user.getDisabled())) {
             return Optional.of("with access control on there must be a superuser that is not disabled");
@@ -76,6 +79,13 @@ public final class ClusterSettingsValidator {
      */
     public static boolean addsTenantLimits(ClusterSettings before, ClusterSettings next) {
         return !tenantLimits(before).containsAll(tenantLimits(next));
+    }
+
+    /** Returns whether the new settings add or change the reserve of a namespace, which needs feature level 16. */
+    public static boolean addsReserves(ClusterSettings before, ClusterSettings next) {
+        return !before.getNamespaceReservesMap()
+                .entrySet()
+                .containsAll(next.getNamespaceReservesMap().entrySet());
     }
 
     /**

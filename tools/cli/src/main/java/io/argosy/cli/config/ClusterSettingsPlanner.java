@@ -233,6 +233,7 @@ final class ClusterSettingsPlanner {
 
         List<String> namespaces = new ArrayList<>(settings.getNamespacesList());
         namespaces.removeAll(namespacesToDelete);
+        namespacesToDelete.forEach(settings::removeNamespaceReserves);
         settings.clearNamespaces().addAllNamespaces(namespaces);
         plan.desired().resources(NAMESPACES).forEach((name, wanted) -> {
             if (!namespaces.contains(name)) {

@@ -4,6 +4,7 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.topic.TopicLimits;
 import io.argosy.cli.config.ClusterState.TopicState;
+import io.argosy.cli.users.NamespaceCommand;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.ClusterSettings;
@@ -70,8 +71,17 @@ final class ConfigSchema {
                             settings -> permissions(settings, AccessTable.EVERYONE),
                             (settings, wanted) -> setPermissions(settings, AccessTable.EVERYONE, wanted))));
 
-    static final Section<NamespaceEntry, NamespaceEntry> NAMESPACES =
-            new Section<>("namespaces", "namespace", Namespaces::nameProblem, List.of());
+    static final Section<NamespaceEntry, NamespaceEntry> NAMESPACES = new Section<>(
+            "namespaces",
+            "namespace",
+            Namespaces::nameProblem,
+            List.of(Setting.since(
+                    Feature.RESERVES,
+                    Setting.of(
+                            "reserve",
+                            ValueType.RESERVE,
+                            entry -> entry.settings.getNamespaceReservesOrDefault(entry.name, 0),
+                            (entry, bytes) -> NamespaceCommand.setReserve(entry.settings, entry.name, bytes)))));
 
     static final Setting<TopicState, AlterTopicRequest.Builder, Integer> QUEUES = Setting.optional(
             "queues",
@@ -105,6 +115,14 @@ final class ConfigSchema {
             topic -> topic.settings().getType(),
             AlterTopicRequest.Builder::setType);
 
+    static final Setting<TopicState, AlterTopicRequest.Builder, Long> RESERVE = Setting.since(
+            Feature.RESERVES,
+            Setting.of(
+                    "reserve",
+                    ValueType.RESERVE,
+                    topic -> topic.settings().getReserveBytes(),
+                    AlterTopicRequest.Builder::setReserveBytes));
+
     static final Section<TopicState, AlterTopicRequest.Builder> TOPICS = new Section<>(
             "topics",
             "topic",
@@ -124,6 +142,7 @@ final class ConfigSchema {
                             ValueType.choice(WhenFull.class, "WHEN_FULL_"),
                             topic -> topic.settings().getWhenFull(),
                             AlterTopicRequest.Builder::setWhenFull),
+                    RESERVE,
                     Setting.of(
                             "permission",
                             ValueType.choice(TopicPermission.class, "TOPIC_PERMISSION_"),

@@ -3,6 +3,7 @@ package io.argosy.cli.config;
 import static io.argosy.cli.config.ConfigSchema.BROKER_GROUP;
 import static io.argosy.cli.config.ConfigSchema.BROKER_GROUP_COUNT;
 import static io.argosy.cli.config.ConfigSchema.QUEUES;
+import static io.argosy.cli.config.ConfigSchema.RESERVE;
 import static io.argosy.cli.config.ConfigSchema.TOPICS;
 import static io.argosy.cli.config.ConfigSchema.TYPE;
 
@@ -24,6 +25,7 @@ import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.name.ResourceNames;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,9 +36,11 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
 
     void addSteps() {
         Map<String, TopicState> existing = cluster.topics();
-        plan.desired()
-                .resources(TOPICS)
-                .forEach((name, wanted) -> addStep(wanted, existing.getOrDefault(name, TopicState.ABSENT)));
+        // Lower reserves first, so that one file can move a part of the reserve pool from one topic to another.
+        plan.desired().resources(TOPICS).values().stream()
+                .sorted(Comparator.comparing(
+                        wanted -> !lowersReserve(wanted, existing.getOrDefault(wanted.name(), TopicState.ABSENT))))
+                .forEach(wanted -> addStep(wanted, existing.getOrDefault(wanted.name(), TopicState.ABSENT)));
         List<String> prunable = existing.keySet().stream()
                 .filter(ResourceNames::creatableBySend)
                 .toList();
@@ -44,6 +48,12 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             plan.requireManage(AccessPermission.Resource.TOPIC, name);
             plan.addDeletion(TOPICS, name, () -> delete(name));
         }
+    }
+
+    private static boolean lowersReserve(Resource<TopicState, AlterTopicRequest.Builder> wanted, TopicState current) {
+        return wanted.get(RESERVE)
+                .filter(reserve -> reserve.value() < current.settings().getReserveBytes())
+                .isPresent();
     }
 
     /**
@@ -188,6 +198,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                             hosts.size(),
                             retentionMillis == 0 ? null : Duration.ofMillis(retentionMillis),
                             settings.getWhenFull(),
+                            settings.getReserveBytes(),
                             settings.getType(),
                             true),
                     hosts);

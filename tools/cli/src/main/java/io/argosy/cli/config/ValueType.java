@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.cli.basics.ReserveConverter;
 import io.argosy.wire.access.AccessPermission;
 import io.argosy.wire.access.AccessPermission.Action;
 import java.math.BigInteger;
@@ -51,6 +52,10 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
     static final ValueType<Long> TIME = scalar(
             ValueType::parseTime,
             millis -> TextNode.valueOf(Instant.ofEpochMilli(millis).toString()));
+
+    /** The size of a reserve in bytes. The word "none" is stored as 0. */
+    static final ValueType<Long> RESERVE =
+            scalar(ReserveConverter::parse, bytes -> TextNode.valueOf(ReserveConverter.format(bytes)));
 
     /** A sorted set of names. */
     static final ValueType<List<String>> NAMES = new ValueType<>(

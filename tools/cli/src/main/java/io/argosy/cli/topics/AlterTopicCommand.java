@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code argosy topic alter}: changes a topic's retention, queue count, type, permission or full-log policy. */
+/** {@code argosy topic alter}: changes a topic's retention, queue count, type, permission, full-log policy or reserve. */
 @Command(
         name = "alter",
         description = {
@@ -21,7 +21,11 @@ import picocli.CommandLine.Parameters;
             "The Argosy Java client starts using added queues within 1 second. RocketMQ gRPC clients"
                     + " start using them within 30 seconds."
         },
-        footer = {"argosy topic alter orders --retention 7d", "argosy topic alter orders --queues +4"})
+        footer = {
+            "argosy topic alter orders --retention 7d",
+            "argosy topic alter orders --queues +4",
+            "argosy topic alter orders --when-full refuse --reserve 2GiB"
+        })
 final class AlterTopicCommand extends ClusterChangeCommand {
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
@@ -67,12 +71,16 @@ final class AlterTopicCommand extends ClusterChangeCommand {
     @Mixin
     private final FullLogPolicyOption whenFull = new FullLogPolicyOption();
 
+    @Mixin
+    private final ReserveOption reserve = new ReserveOption();
+
     @Override
     protected ClusterChange change() {
         var settings = AlterTopicRequest.newBuilder()
                 .setWhenFull(whenFull.wanted())
                 .setType(type)
                 .setPermission(permission);
+        reserve.bytes().ifPresent(settings::setReserveBytes);
         return AlterTopic.of(name, settings, queues, retention, atOnce);
     }
 }

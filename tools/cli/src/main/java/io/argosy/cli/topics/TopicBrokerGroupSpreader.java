@@ -82,7 +82,7 @@ public final class TopicBrokerGroupSpreader {
                 .setLike(known.newest().toBuilder().setQueueCount(queues.orElse(Collections.max(known.queueCounts()))))
                 .addAllReaders(readers.values())
                 .build();
-        return each.change(
+        List<GroupResult<TopicInfo>> created = each.change(
                 admin,
                 targets,
                 where -> admin.ask(
@@ -92,5 +92,11 @@ public final class TopicBrokerGroupSpreader {
                                         ? AdminStatus.getDefaultInstance()
                                         : answer.getStatus())
                         .getTopic());
+        for (GroupResult<TopicInfo> part : created) {
+            TopicChangePlanner.ignoredReserve(
+                            request.getLike().getReserveBytes(), part.group().name(), part.answer())
+                    .ifPresent(problem -> each.say("warning: the new queues have no reserve: " + problem));
+        }
+        return created;
     }
 }

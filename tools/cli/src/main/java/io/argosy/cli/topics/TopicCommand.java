@@ -67,11 +67,14 @@ public final class TopicCommand extends ParentCommand {
                 paramLabel = "DURATION",
                 description = "Retention period, from 1m to 3660d (default: the broker setting topic.retention)."
                         + " Messages are kept for this long, whether or not they have been read. If the log is full,"
-                        + " the oldest messages are deleted earlier; see --when-full")
+                        + " the oldest messages are deleted earlier; see --when-full and --reserve")
         private @Nullable Duration retention;
 
         @Mixin
         private final FullLogPolicyOption whenFull = new FullLogPolicyOption();
+
+        @Mixin
+        private final ReserveOption reserve = new ReserveOption();
 
         @Option(
                 names = "--type",
@@ -88,7 +91,15 @@ public final class TopicCommand extends ParentCommand {
 
         @Override
         protected ClusterChange change() {
-            return new CreateTopic(name, queues, groups, retention, whenFull.wanted(), type, ifNotExists);
+            return new CreateTopic(
+                    name,
+                    queues,
+                    groups,
+                    retention,
+                    whenFull.wanted(),
+                    reserve.bytes().orElse(0L),
+                    type,
+                    ifNotExists);
         }
     }
 

@@ -147,7 +147,8 @@ public final class ClusterSettingsEditor {
      *
      * @param table the settings and their version, or empty if the broker group has no settings yet
      */
-    private record BrokerGroupCopy(Group group, Optional<SettingsTable> table, boolean enforcesTenantLimits) {}
+    private record BrokerGroupCopy(
+            Group group, Optional<SettingsTable> table, boolean enforcesTenantLimits, boolean enforcesReserves) {}
 
     private final AdminClient admin;
     private final Consumer<String> notes;
@@ -200,7 +201,8 @@ public final class ClusterSettingsEditor {
                 parts.add(new BrokerGroupCopy(
                         group,
                         answer.hasTable() ? Optional.of(answer.getTable()) : Optional.empty(),
-                        answer.getEnforcesTenantLimits()));
+                        answer.getEnforcesTenantLimits(),
+                        answer.getEnforcesReserves()));
                 if (!answer.getReady()) {
                     unavailable.add(CommandFailure.rejected("broker group " + group.name()
                             + " cannot store users and permissions yet: upgrade all its replicas to this version, then run 'argosy"
@@ -310,22 +312,25 @@ public final class ClusterSettingsEditor {
     }
 
     /**
-     * Fails if the change adds per-user limits, such as a maximum number of topics, that some broker group is too old
+     * Fails if the change adds limits, such as a user's maximum number of topics, that some broker group is too old
      * to enforce. The check must be in the CLI, because the broker group that commits the change does not know the
      * versions of the others.
      */
     private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> parts) {
-        if (!ClusterSettingsValidator.addsTenantLimits(before, next)) {
-            return;
-        }
         for (BrokerGroupCopy part : parts) {
-            if (!part.enforcesTenantLimits) {
-                throw CommandFailure.rejected("nothing was changed: --topics, --groups and --remoting-admin false need"
-                        + " feature level " + Feature.TENANT_LIMITS.level() + ", which broker group "
-                        + part.group.name()
-                        + " has not reached. Upgrade all its replicas, then run 'argosy raft features --raise'");
+            if (!part.enforcesTenantLimits && ClusterSettingsValidator.addsTenantLimits(before, next)) {
+                throw levelTooLow("--topics, --groups and --remoting-admin false need", Feature.TENANT_LIMITS, part);
+            }
+            if (!part.enforcesReserves && ClusterSettingsValidator.addsReserves(before, next)) {
+                throw levelTooLow("the reserve of a namespace needs", Feature.RESERVES, part);
             }
         }
+    }
+
+    private static CommandFailure levelTooLow(String subject, Feature feature, BrokerGroupCopy part) {
+        return CommandFailure.rejected("nothing was changed: " + subject + " feature level " + feature.level()
+                + ", which broker group " + part.group.name()
+                + " has not reached. Upgrade all its replicas, then run 'argosy raft features --raise'");
     }
 
     private ClusterSettings edited(ClusterSettings before, SettingsEdit edit, Set<ByteString> sealed) {

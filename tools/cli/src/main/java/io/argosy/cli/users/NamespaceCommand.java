@@ -8,10 +8,12 @@ import io.argosy.admin.format.ControlCharEscaper;
 import io.argosy.admin.format.JsonDocuments;
 import io.argosy.admin.format.OutputFields;
 import io.argosy.cli.basics.ParentCommand;
+import io.argosy.cli.basics.ReserveConverter;
 import io.argosy.cli.connection.ClusterClientCommand;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.name.Namespaces;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,12 +37,21 @@ import picocli.CommandLine.Parameters;
                     + " clients without a namespace. Admin commands always take the full name, including the"
                     + " namespace prefix."
         },
-        subcommands = {NamespaceCommand.Create.class, NamespaceCommand.ListAll.class, NamespaceCommand.Delete.class},
+        subcommands = {
+            NamespaceCommand.Create.class,
+            NamespaceCommand.Alter.class,
+            NamespaceCommand.ListAll.class,
+            NamespaceCommand.Delete.class
+        },
         footer = "argosy namespace list")
 public final class NamespaceCommand extends ParentCommand {
 
     /** The maximum number of clients named in an error message. */
     private static final int NAMED_MAX = 5;
+
+    private static final String RESERVE_HELP = "Limit for the sum of the reserves of the namespace's topics in each"
+            + " broker group, such as 4GiB, or 'none'. With a limit, users who manage these topics can set"
+            + " their reserves. Without one, that also needs the permission to manage the cluster";
 
     /** The arguments shared by {@code namespace create} and {@code namespace delete}. */
     static final class NamespaceArguments {
@@ -104,6 +116,13 @@ public final class NamespaceCommand extends ParentCommand {
         @Mixin
         private final NamespaceArguments which = new NamespaceArguments();
 
+        @Option(
+                names = "--reserve",
+                paramLabel = "SIZE",
+                converter = ReserveConverter.class,
+                description = RESERVE_HELP)
+        private @Nullable Long reserve;
+
         @Override
         public void run() {
             CommandFailure.usageIf(Namespaces.nameProblem(which.name));
@@ -112,9 +131,17 @@ public final class NamespaceCommand extends ParentCommand {
                 if (!shared.read().getNamespacesList().contains(which.name)) {
                     which.requireNoClients(admin, common, shared, client -> !hasFullNames(client));
                 }
+                Long bytes = reserve;
+                if (bytes != null) {
+                    requireTopicsFit(admin, common, which.name, bytes);
+                }
                 shared.change(editing -> {
                     if (!editing.settings.getNamespacesList().contains(which.name)) {
-                        editing.settings.addNamespaces(which.name);
+                        // An older CLI may have deleted a namespace of this name without removing its reserve.
+                        editing.settings.addNamespaces(which.name).removeNamespaceReserves(which.name);
+                    }
+                    if (bytes != null) {
+                        setReserve(editing.settings, which.name, bytes);
                     }
                 });
             }
@@ -123,6 +150,78 @@ public final class NamespaceCommand extends ParentCommand {
                     json(which.name, true),
                     "clients of namespace " + which.name + " have their own topics and consumer groups: " + which.name
                             + "%NAME");
+        }
+    }
+
+    /** {@code argosy namespace alter}: changes the limit for the reserves of a namespace's topics. */
+    @Command(
+            name = "alter",
+            description = "Changes the limit for the reserves of an isolated namespace's topics.",
+            footer = "argosy namespace alter staging --reserve 1GiB")
+    static final class Alter extends ClusterClientCommand implements Runnable {
+
+        @Parameters(paramLabel = "NAMESPACE", description = "Name of the namespace")
+        private String name = "";
+
+        @Option(
+                names = "--reserve",
+                required = true,
+                paramLabel = "SIZE",
+                converter = ReserveConverter.class,
+                description = RESERVE_HELP)
+        private long reserve;
+
+        @Override
+        public void run() {
+            try (AdminClient admin = common.admin()) {
+                requireTopicsFit(admin, common, name, reserve);
+                new ClusterSettingsEditor(admin, common::note).change(editing -> {
+                    CommandFailure.rejectIf(
+                            !editing.settings.getNamespacesList().contains(name),
+                            "there is no isolated namespace named '" + name
+                                    + "'. Run 'argosy namespace list' to see the isolated namespaces");
+                    setReserve(editing.settings, name, reserve);
+                });
+            }
+            common.showText(
+                    "Namespace",
+                    json(name, true).put("reserveBytes", reserve),
+                    reserve == 0
+                            ? "namespace " + name + " has no limit for the reserves of its topics"
+                            : "the topics of namespace " + name + " can reserve " + ReserveConverter.format(reserve)
+                                    + " in each broker group");
+        }
+    }
+
+    /** Sets the limit for the sum of the reserves of a namespace's topics. The size 0 removes the limit. */
+    public static void setReserve(ClusterSettings.Builder settings, String namespace, long bytes) {
+        if (bytes == 0) {
+            settings.removeNamespaceReserves(namespace);
+        } else {
+            settings.putNamespaceReserves(namespace, bytes);
+        }
+    }
+
+    /** Fails if the namespace's topics have already reserved more than the limit in some broker group. */
+    private static void requireTopicsFit(
+            AdminClient admin, ClusterConnectionOptions common, String namespace, long limitBytes) {
+        if (limitBytes == 0) {
+            return;
+        }
+        var topics = new BrokerGroupFanOut(common::note)
+                .ask(admin, admin.groups(), where -> admin.at(where).topics());
+        for (var part : topics) {
+            long reserved = part.answer().stream()
+                    .filter(topic -> Namespaces.prefixOf(topic.getName()).equals(namespace))
+                    .mapToLong(TopicInfo::getReserveBytes)
+                    .sum();
+            CommandFailure.rejectIf(
+                    reserved > limitBytes,
+                    "nothing was changed: the topics of namespace " + namespace + " have reserved "
+                            + ReserveConverter.format(reserved)
+                            + " in broker group " + part.group().name() + ", which is more than "
+                            + ReserveConverter.format(limitBytes)
+                            + ". Lower their reserves first with 'argosy topic alter --reserve SIZE TOPIC'");
         }
     }
 
@@ -142,13 +241,15 @@ public final class NamespaceCommand extends ParentCommand {
                                 Namespaces.join(client.getNamespace(), name).equals(name));
     }
 
-    private record Row(String name, boolean separate, long clients) {}
+    private record Row(String name, boolean separate, long clients, long reserveBytes) {}
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .both("NAMESPACE", "name", Row::name)
             .json("separate", Row::separate)
             .column("NAMES", row -> row.separate ? row.name + "%NAME" : "shared")
-            .both("CLIENTS", "clients", Row::clients);
+            .both("CLIENTS", "clients", Row::clients)
+            .json("reserveBytes", Row::reserveBytes)
+            .column("RESERVE", row -> row.reserveBytes == 0 ? "-" : ReserveConverter.format(row.reserveBytes));
 
     private static ObjectNode json(String name, boolean separate) {
         return JsonDocuments.object().put("name", name).put("separate", separate);
@@ -175,8 +276,11 @@ public final class NamespaceCommand extends ParentCommand {
             TreeSet<String> names = new TreeSet<>(settings.getNamespacesList());
             names.addAll(clients.keySet());
             List<Row> rows = names.stream()
-                    .map(name ->
-                            new Row(name, settings.getNamespacesList().contains(name), clients.getOrDefault(name, 0L)))
+                    .map(name -> new Row(
+                            name,
+                            settings.getNamespacesList().contains(name),
+                            clients.getOrDefault(name, 0L),
+                            settings.getNamespaceReservesOrDefault(name, 0)))
                     .toList();
             common.output().list("Namespace", rows, FIELDS);
         }
@@ -210,7 +314,7 @@ public final class NamespaceCommand extends ParentCommand {
                     List<String> left = editing.settings.getNamespacesList().stream()
                             .filter(name -> !name.equals(which.name))
                             .toList();
-                    editing.settings.clearNamespaces().addAllNamespaces(left);
+                    editing.settings.clearNamespaces().addAllNamespaces(left).removeNamespaceReserves(which.name);
                 });
             }
             common.showText(

@@ -91,13 +91,13 @@ final class ApplyCommandTest {
     void anExportAppliedToANewClusterExportsTheSameAndASecondApplyChangesNothing() throws IOException {
         Path secret = Files.writeString(folder.resolve("secret"), SECRET);
         for (String line : List.of(
-                "topic create orders --queues 5 --groups 2 --retention 7d --when-full refuse",
+                "topic create orders --queues 5 --groups 2 --retention 7d --when-full refuse --reserve 2MiB",
                 "topic create 007 --type fifo --queues 2 --broker-group g2",
                 "topic alter 007 --permission read",
                 "group create no --attempts 5 --delays 1s,1m --from latest --keep-filters 2d --if-all-fail wait"
                         + " --ack-timeout 90s",
                 "group create plain",
-                "namespace create shop",
+                "namespace create shop --reserve 1MiB",
                 "user create root --superuser --secret-from " + secret,
                 "user create app --remoting-admin false",
                 "user alter app --disabled true --bytes-in 1 --messages-in 2 --bytes-out 3 --messages-out 4"
@@ -116,7 +116,8 @@ final class ApplyCommandTest {
                   permissions-for-all:
                     - describe cluster
                 namespaces:
-                  shop: {}
+                  shop:
+                    reserve: 1MiB
                 topics:
                   "007":
                     queues: 2
@@ -125,6 +126,7 @@ final class ApplyCommandTest {
                     type: fifo
                     retention: 3d
                     when-full: delete-oldest
+                    reserve: none
                     permission: read
                   orders:
                     queues: 5
@@ -134,6 +136,7 @@ final class ApplyCommandTest {
                     type: normal
                     retention: 7d
                     when-full: refuse
+                    reserve: 2MiB
                     permission: read-write
                 groups:
                   "no":
@@ -332,6 +335,28 @@ final class ApplyCommandTest {
                 assertThat(run.err()).contains("keeps topic many-30", "argosy topic delete many-30");
             }
         }
+    }
+
+    @Test
+    void oneFileMovesAReserveFromOneTopicToAnother() throws IOException {
+        ok(apply("namespaces: {bank: {reserve: 4MiB}}\ntopics: {bank%z: {reserve: 4MiB}}"));
+
+        ok(apply("topics: {bank%a: {reserve: 4MiB}, bank%z: {reserve: none}}"));
+
+        assertThat(exported("/topics/bank%a/reserve").asText()).isEqualTo("4MiB");
+        assertThat(exported("/topics/bank%z/reserve").asText()).isEqualTo("none");
+    }
+
+    @Test
+    void aReserveThatOneBrokerGroupRejectsIsSetInNone() throws IOException {
+        argosy("namespace create mill --reserve 4MiB");
+        argosy("topic create mill%local --broker-group g2 --reserve 3MiB");
+        argosy("topic create mill%wide --groups 2");
+
+        Run rejected = Run.at(cluster, "topic", "alter", "mill%wide", "--reserve", "2MiB");
+
+        assertThat(rejected.err()).contains("which leaves 1MiB");
+        assertThat(exported("/topics/mill%wide/reserve").asText()).isEqualTo("none");
     }
 
     @Test

@@ -56,6 +56,16 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
+    void theReserveOfANamespaceIsRejectedWhileABrokerGroupWouldIgnoreIt() {
+        done("namespace", "create", "shop");
+
+        assertThat(groups.run("namespace", "alter", "shop", "--reserve", "1MiB").err())
+                .contains("nothing was changed", "feature level 16");
+
+        assertThat(groups.group("a").settings().getNamespaceReservesMap()).isEmpty();
+    }
+
+    @Test
     void tenantLimitsAreRejectedWhileAnyBrokerGroupWouldIgnoreThem() {
         done("user", "create", "shop");
         done("user", "alter", "shop", "--topics", "5");

@@ -52,7 +52,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         }
         CommandFailure.usageIf(
                 request.build().equals(AlterTopicRequest.getDefaultInstance()),
-                "nothing to change: specify --retention, --when-full, --queues, --type or --permission");
+                "nothing to change: specify --retention, --when-full, --reserve, --queues, --type or --permission");
         CommandFailure.usageIf(atOnce && retention == null, "--at-once requires --retention");
         return new AlterTopic(request.setName(name).setAtOnce(atOnce).build(), queues.startsWith("+"));
     }
@@ -63,6 +63,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         Map<Group, AlterTopicRequest> requests = groups.size() == 1 && !addsQueues
                 ? Map.of(groups.get(0), request)
                 : requests(places(admin, each, groups), request, addsQueues, System.currentTimeMillis());
+        TopicChangePlanner.reserveCheck(request)
+                .ifPresent(check -> requests.keySet().forEach(where -> requireAccepted(admin, where, check)));
         List<GroupResult<AlterTopicResponse>> answers = each.change(
                 admin,
                 List.copyOf(requests.keySet()),
@@ -73,6 +75,12 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         }
         var responses = answers.stream().map(GroupResult::answer).toList();
         return ChangeResult.of(after, request.getRetentionMillis() == 0 ? List.of() : retentionNote(responses));
+    }
+
+    private static void requireAccepted(AdminClient admin, Group where, AlterTopicRequest check) {
+        TopicInfo result = admin.ask(where, stub -> stub.alterTopic(check)).getTopic();
+        CommandFailure.rejectIf(TopicChangePlanner.ignoredReserve(check.getReserveBytes(), where.name(), result)
+                .map(problem -> "nothing was changed: " + problem));
     }
 
     private List<String> retentionNote(List<AlterTopicResponse> answers) {

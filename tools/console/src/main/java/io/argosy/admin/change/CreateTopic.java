@@ -29,6 +29,7 @@ public record CreateTopic(
         @Nullable Integer groups,
         @Nullable Duration retention,
         WhenFull whenFull,
+        long reserveBytes,
         TopicType type,
         boolean ifNotExists)
         implements ClusterChange {
@@ -61,6 +62,9 @@ public record CreateTopic(
         } else {
             for (GroupResult<TopicInfo> part : topic.parts()) {
                 checkWhenFull(part.answer());
+                CommandFailure.rejectIf(TopicChangePlanner.ignoredReserve(
+                                reserveBytes, part.group().name(), part.answer())
+                        .map(problem -> "the topic was created without a reserve: " + problem));
                 CommandFailure.rejectIf(
                         type == TopicType.TOPIC_TYPE_FIFO && part.answer().getType() != type,
                         "topic " + name
@@ -121,6 +125,7 @@ public record CreateTopic(
                 .setName(name)
                 .setQueueCount(share)
                 .setWhenFull(whenFull)
+                .setReserveBytes(reserveBytes)
                 .setType(type);
         Optional.ofNullable(retention).map(Duration::toMillis).ifPresent(request::setRetentionMillis);
         return admin.ask(

@@ -140,16 +140,22 @@ public final class UnreadRetentionIssues {
     }
 
     private static HealthIssue full(FullTopic full, boolean stopsAll) {
+        boolean hasGroup = !full.getGroup().isEmpty();
+        boolean reserveFull = full.getReserveBytes() > 0;
+        String unread = "the messages that "
+                + (hasGroup ? "consumer group " + full.getGroup() + " has not read" : "no consumer group has read");
+        String cause = reserveFull
+                ? unread + " fill its reserve of " + TextFormatting.size(full.getReserveBytes())
+                : "it must keep " + unread;
         return new HealthIssue(
                 HealthIssueKind.TOPIC_FULL,
                 full.getTopic(),
-                "topic " + full.getTopic()
-                        + " rejects new messages, because it must keep the messages that consumer group "
-                        + full.getGroup() + " has not read"
-                        + (stopsAll
+                "topic " + full.getTopic() + " rejects new messages, because " + cause
+                        + (stopsAll && !reserveFull
                                 ? ". Later messages in the log cannot be deleted either, which blocks all topics"
                                 : "")
-                        + "; start more consumers of " + full.getGroup(),
+                        + (hasGroup ? "; start more consumers of " + full.getGroup() : "; start a consumer")
+                        + (reserveFull ? ", or raise the topic's --reserve" : ""),
                 "",
                 JsonDocuments.object().put("group", full.getGroup()).put("topic", full.getTopic()));
     }

@@ -3,6 +3,7 @@ package io.argosy.client.internal.admin;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
+import io.argosy.wire.name.ShellQuoting;
 import io.argosy.wire.route.TopicPlacementPolicy;
 import java.util.Iterator;
 import java.util.List;
@@ -31,6 +32,34 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      */
     public static boolean isCopied(AlterTopicRequest change) {
         return change.getQueueCount() == 0 && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED;
+    }
+
+    /**
+     * Returns the request that asks a broker group whether it would accept the reserve in the change; empty if the change
+     * sets none. Send it to every host before the change itself. Otherwise one broker group could accept a reserve that
+     * another rejects, and that other broker group would then copy it.
+     */
+    public static Optional<AlterTopicRequest> reserveCheck(AlterTopicRequest change) {
+        return change.getReserveBytes() == 0
+                ? Optional.empty()
+                : Optional.of(AlterTopicRequest.newBuilder()
+                        .setName(change.getName())
+                        .setReserveBytes(change.getReserveBytes())
+                        .setCheckReserveOnly(true)
+                        .build());
+    }
+
+    /**
+     * Returns an error message if a broker group has ignored the requested reserve, as older brokers do.
+     *
+     * @param result the topic in the broker group's response
+     */
+    public static Optional<String> ignoredReserve(long reserveBytes, String brokerGroup, TopicInfo result) {
+        return reserveBytes == 0 || result.getReserveBytes() != 0
+                ? Optional.empty()
+                : Optional.of("broker group " + brokerGroup + " runs an older version that has no reserves. Upgrade its"
+                        + " brokers, then set the reserve with 'argosy topic alter --reserve SIZE "
+                        + ShellQuoting.quoteLast(result.getName()) + "'");
     }
 
     /** Returns the reason why the change is invalid, or empty if it is valid. */

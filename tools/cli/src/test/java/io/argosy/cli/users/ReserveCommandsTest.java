@@ -1,0 +1,137 @@
+package io.argosy.cli.users;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.OperatedCluster;
+import io.argosy.cli.Run;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.TopicOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Sets the reserves of topics and namespaces in a running cluster. */
+@Timeout(180)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class ReserveCommandsTest {
+
+    private static final String SECRET = "the same for all users";
+
+    private Path secret;
+    private OperatedCluster cluster;
+
+    @BeforeAll
+    void start(@TempDir Path directory) throws IOException {
+        secret = Files.writeString(directory.resolve("secret"), SECRET);
+        cluster = OperatedCluster.start(directory);
+        cluster.done("user", "create", "root", "--superuser", "--secret-from", secret.toString());
+    }
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    private Run done(String line) {
+        return cluster.done(line.split(" ", -1));
+    }
+
+    private String fails(int exitCode, String line) {
+        Run run = cluster.run(line.split(" ", -1));
+        assertThat(run.code()).as(run.out() + run.err()).isEqualTo(exitCode);
+        return run.err();
+    }
+
+    private String reserveOf(String topic) throws IOException {
+        return done("export -o json").json().at("/topics/" + topic + "/reserve").asText();
+    }
+
+    @Test
+    @Order(1)
+    void aReserveMustFitThePoolAndStaysUntilItIsRemoved() throws IOException {
+        done("topic create payments --reserve 2MiB");
+        done("topic alter payments --retention 7d");
+        assertThat(reserveOf("payments")).isEqualTo("2MiB");
+
+        assertThat(fails(CliExitCodes.REFUSED, "topic create large --reserve 16GiB"))
+                .contains("a reserve of 16GiB does not fit: the reserve pool", "other topics have reserved 2MiB");
+        assertThat(reserveOf("large")).isEmpty();
+        for (String size : new String[] {"17GiB", "100", "1GB", "-1MiB"}) {
+            assertThat(fails(CliExitCodes.USAGE, "topic alter payments --reserve=" + size))
+                    .contains("up to 16GiB, or none");
+        }
+
+        done("topic alter payments --reserve none");
+        assertThat(reserveOf("payments")).isEqualTo("none");
+        assertThat(done("audit list -o json").out()).contains("reserve bytes 2097152", "reserve bytes 0");
+    }
+
+    @Test
+    @Order(2)
+    void theJavaAdminSetsAndRemovesAReserve() {
+        try (ArgosyClient client = ArgosyClient.builder()
+                .endpoints(cluster.endpoints())
+                .accessKey("root", SECRET)
+                .build()) {
+            var admin = client.admin();
+            admin.createTopic("invoices", new TopicOptions().reserveBytes(1000));
+            admin.alterTopic("invoices", new TopicOptions().reserveBytes(2000));
+            assertThatThrownBy(() -> admin.alterTopic("invoices", new TopicOptions().reserveBytes(1L << 40)))
+                    .hasMessageContaining("at most 16GiB");
+            assertThat(admin.describeTopic("invoices").orElseThrow().reserveBytes())
+                    .isEqualTo(2000);
+
+            admin.alterTopic("invoices", new TopicOptions().reserveBytes(0));
+
+            assertThat(admin.describeTopic("invoices").orElseThrow().reserveBytes())
+                    .isZero();
+        }
+    }
+
+    @Test
+    @Order(3)
+    void aTenantCanReserveOnlyWithinTheLimitOfItsNamespace() {
+        done("namespace create shop");
+        cluster.done("user", "create", "shop", "--secret-from", secret.toString());
+        done("acl grant shop manage topic:shop%*");
+        done("cluster access on --yes");
+        String tenant = " --user shop --user-secret-file " + secret;
+
+        assertThat(asUser("topic create shop%orders --reserve 3MiB" + tenant).err())
+                .contains("lacks the permission to manage cluster");
+
+        done("namespace alter shop --reserve 4MiB");
+        assertThat(asUser("topic create shop%orders --reserve 3MiB" + tenant).code())
+                .isZero();
+        assertThat(asUser("topic create shop%mail --reserve 2MiB" + tenant).err())
+                .contains("the reserve of namespace shop is 4MiB", "reserved 3MiB, which leaves 1MiB");
+        assertThat(fails(CliExitCodes.REFUSED, "namespace alter shop --reserve 2MiB"))
+                .contains("have reserved 3MiB");
+        assertThat(done("namespace list").out()).contains("4MiB");
+
+        done("namespace alter shop --reserve none");
+        assertThat(asUser("topic alter shop%orders --reserve 4MiB" + tenant).err())
+                .contains("manage cluster");
+        assertThat(asUser("topic alter shop%orders --reserve 1MiB" + tenant).code())
+                .isZero();
+        assertThat(fails(CliExitCodes.REFUSED, "namespace alter other --reserve 1MiB"))
+                .contains("no isolated namespace");
+        assertThat(done("audit list -o json").out()).contains("namespace shop reserve bytes 4194304");
+    }
+
+    private Run asUser(String line) {
+        return Run.of((line + " -e " + cluster.endpoints()).split(" ", -1));
+    }
+}
