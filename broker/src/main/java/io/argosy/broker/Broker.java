@@ -180,6 +180,7 @@ public final class Broker implements AutoCloseable {
                 replica.ground.clock)));
         replica.serverMetrics.beforeScrape(metrics.unreadMessages(
                 new UnreadMessageMetrics.Sources(topics, layer.deletedUnread()::topicLosses, layer::topicsAtRisk)));
+        replica.serverMetrics.beforeScrape(metrics.space(layer.space(), topics));
         BackupMetrics.register(metrics, layer.archiver(), state.backup());
         metrics.waiting(state.pending(), () -> layer.leadership().view().self(), replica.ground.clock);
         metrics.gauge(

@@ -46,6 +46,7 @@ import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.ReserveAllocator;
 import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.SpaceReporter;
 import io.argosy.broker.leader.retention.TopicAtRisk;
 import io.argosy.broker.leader.retention.TopicBacklogs;
 import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
@@ -137,6 +138,7 @@ public final class LeaderWiring {
     private final ConsumerMetadataReplicator consumerRecorder;
     private final NoEffectCommandExplainer offsetConsumers;
     private final TopicBacklogs backlogs;
+    private final SpaceReporter space;
     private final UnreadDeletionMonitor deletedUnread;
     private final PendingMessageReader bodies;
     private final ReserveAllocator reserves;
@@ -266,6 +268,7 @@ public final class LeaderWiring {
                         clock),
                 dependencies.retention,
                 clock);
+        space = new SpaceReporter(node, dependencies.retention, backlogs, reserves, state.saved());
         archiver = lifecycle.add(
                 "backup",
                 new Archiver(
@@ -564,6 +567,10 @@ public final class LeaderWiring {
 
     public Archiver archiver() {
         return archiver;
+    }
+
+    public SpaceReporter space() {
+        return space;
     }
 
     public TopicBacklogs backlogs() {

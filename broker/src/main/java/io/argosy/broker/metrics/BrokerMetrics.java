@@ -2,9 +2,11 @@ package io.argosy.broker.metrics;
 
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.quota.QuotaMeter;
+import io.argosy.broker.leader.retention.SpaceReporter;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
 import io.argosy.broker.protocol.stream.ProduceMeter;
 import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.topic.TopicCatalog;
 import io.argosy.proto.v1.GaugeValue;
 import io.argosy.proto.v2.Code;
 import io.argosy.raft.MajorityWallClock;
@@ -301,6 +303,12 @@ public final class BrokerMetrics {
             File folder = dataFolder.toFile();
             return (double) folder.getUsableSpace() / folder.getTotalSpace();
         });
+    }
+
+    /** Registers the metrics for the use of log space, and returns a task to run before each scrape. */
+    public Runnable space(SpaceReporter reporter, TopicCatalog topics) {
+        SpaceMetrics space = new SpaceMetrics(registry);
+        return () -> space.refresh(reporter, topics);
     }
 
     /**

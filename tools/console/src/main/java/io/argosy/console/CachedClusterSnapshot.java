@@ -14,6 +14,7 @@ import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.admin.health.SlidingRateMeter;
 import io.argosy.admin.query.DescribeCluster;
 import io.argosy.admin.query.ListTopics;
+import io.argosy.admin.query.LogUsage;
 import io.argosy.client.ClusterDescription;
 import io.argosy.wire.name.ResourceNames;
 import java.util.ArrayList;
@@ -23,12 +24,14 @@ import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The console's latest snapshot of the cluster.
  *
  * @param atMillis when the snapshot was taken
  * @param cluster the cluster status; empty if no server has responded yet
+ * @param logs the space in the log of each broker group
  * @param letters the counts of all dead-letter queues, including those of deleted consumer groups
  * @param lacks the warnings about broker groups that did not respond; empty if all responded
  * @param problem why the latest poll failed; empty if it succeeded
@@ -38,6 +41,7 @@ record CachedClusterSnapshot(
         long atMillis,
         Optional<Status> cluster,
         List<TopicSummary> topics,
+        List<LogUsage> logs,
         List<GroupSummary> groups,
         List<DeadLetterTotals> letters,
         Optional<String> lacks,
@@ -45,22 +49,25 @@ record CachedClusterSnapshot(
         boolean down) {
 
     static final CachedClusterSnapshot NOTHING = new CachedClusterSnapshot(
-            0, Optional.empty(), List.of(), List.of(), List.of(), Optional.empty(), Optional.empty(), false);
+            0, Optional.empty(), List.of(), List.of(), List.of(), List.of(), Optional.empty(), Optional.empty(), false);
 
     CachedClusterSnapshot {
         topics = List.copyOf(topics);
+        logs = List.copyOf(logs);
         groups = List.copyOf(groups);
         letters = List.copyOf(letters);
     }
 
     /** Returns the same data, marked as stale because a poll failed. */
     CachedClusterSnapshot withProblem(String why, boolean noBroker) {
-        return new CachedClusterSnapshot(atMillis, cluster, topics, groups, letters, lacks, Optional.of(why), noBroker);
+        return new CachedClusterSnapshot(
+                atMillis, cluster, topics, logs, groups, letters, lacks, Optional.of(why), noBroker);
     }
 
     /** Returns a copy with a newer cluster status, which may be available even if the other queries fail. */
     CachedClusterSnapshot withCluster(Status status) {
-        return new CachedClusterSnapshot(atMillis, Optional.of(status), topics, groups, letters, lacks, problem, down);
+        return new CachedClusterSnapshot(
+                atMillis, Optional.of(status), topics, logs, groups, letters, lacks, problem, down);
     }
 
     List<HealthIssue> ofCluster() {
@@ -88,14 +95,18 @@ record CachedClusterSnapshot(
      * Returns the snapshot restricted to the topics and consumer groups that a user may see.
      *
      * @param seen the cluster status as queried by that user
+     * @param seenTopics the topic listing as queried by that user
      */
-    CachedClusterSnapshot restrictedTo(Status seen, Set<String> topicNames, Set<String> groupNames) {
+    CachedClusterSnapshot restrictedTo(Status seen, List<ListTopics.Row> seenTopics, Set<String> groupNames) {
+        Set<String> topicNames =
+                seenTopics.stream().map(row -> row.topic().name()).collect(Collectors.toSet());
         return new CachedClusterSnapshot(
                 atMillis,
                 Optional.of(seen),
                 topics.stream()
                         .filter(topic -> topicNames.contains(topic.name()))
                         .toList(),
+                LogUsage.of(seenTopics),
                 groups.stream()
                         .filter(group -> groupNames.contains(group.name()))
                         .toList(),
@@ -148,18 +159,27 @@ record CachedClusterSnapshot(
     /**
      * A topic, aggregated over its broker groups.
      *
-     * @param row the listing of the topic in its first broker group
+     * @param rows the listing of the topic in each of its broker groups
      * @param messages the number of stored messages; empty if a broker group did not report it
      * @param rate the incoming messages per second; empty until measured
      */
     record TopicSummary(
             String name,
-            ListTopics.Row row,
-            List<String> brokerGroups,
+            List<ListTopics.Row> rows,
             int queues,
             OptionalLong messages,
             OptionalDouble rate,
-            MetricHistory past) {}
+            MetricHistory past) {
+
+        /** Returns the listing of the topic in its first broker group. */
+        ListTopics.Row row() {
+            return rows.get(0);
+        }
+
+        List<String> brokerGroups() {
+            return rows.stream().map(ListTopics.Row::brokerGroup).toList();
+        }
+    }
 
     /**
      * A consumer group, aggregated over all broker groups.

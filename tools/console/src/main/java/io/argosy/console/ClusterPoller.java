@@ -15,6 +15,7 @@ import io.argosy.admin.query.DescribeCluster;
 import io.argosy.admin.query.DescribeCurrentUser;
 import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.ListTopics;
+import io.argosy.admin.query.LogUsage;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
 import io.argosy.console.CachedClusterSnapshot.TopicSummary;
 import io.argosy.proto.v1.AccessMode;
@@ -171,6 +172,7 @@ final class ClusterPoller implements AutoCloseable {
                     nowMillis,
                     Optional.of(cluster),
                     topics(topics.report().items(), nowMillis, whole),
+                    LogUsage.of(topics.report().items()),
                     groups(groups.report().items(), letters, nowMillis, whole),
                     letters,
                     whole ? Optional.empty() : Optional.of(groups.whole() ? topics.warnings() : groups.warnings()),
@@ -217,8 +219,7 @@ final class ClusterPoller implements AutoCloseable {
                     figures.stream().mapToLong(TopicFigures::getMessages).sum();
             topics.add(new TopicSummary(
                     name,
-                    rows.get(0),
-                    rows.stream().map(ListTopics.Row::brokerGroup).toList(),
+                    rows,
                     rows.stream()
                             .mapToInt(row -> row.topic().settings().getQueueCount())
                             .sum(),

@@ -28,6 +28,7 @@ import io.argosy.admin.query.ListDelayedMessages;
 import io.argosy.admin.query.ListDeletedResources;
 import io.argosy.admin.query.ListResult;
 import io.argosy.admin.query.ListTransactions;
+import io.argosy.admin.query.LogUsage;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
@@ -160,6 +161,7 @@ final class ConsoleApiHandler {
                                 PagedListJson.topicOrder(query),
                                 topic -> PagedListJson.json(topic, clock.millis()));
                         PagedListJson.put(answer, "rate", known.sum(known.topics(), TopicSummary::rate));
+                        answer.set("logs", LogUsage.FIELDS.array(known.logs()));
                     } else {
                         topic(answer, known, thing);
                     }

@@ -7,6 +7,7 @@ import io.argosy.admin.health.AlertThreshold;
 import io.argosy.admin.health.ConsumerGroupHealth;
 import io.argosy.admin.health.DeadLetterTotals;
 import io.argosy.admin.health.GroupMeasurements;
+import io.argosy.admin.query.TopicUsage;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
 import io.argosy.console.CachedClusterSnapshot.TopicSummary;
 import java.util.Comparator;
@@ -57,7 +58,14 @@ final class PagedListJson {
         return switch (query.getOrDefault("sort", "")) {
             case "name" -> byName;
             case "stored" ->
-                Comparator.<TopicSummary>comparingLong(topic -> topic.messages().orElse(0))
+                Comparator.<TopicSummary>comparingLong(
+                                topic -> topic.row().total().storedBytes().orElse(0L))
+                        .thenComparingLong(topic -> topic.messages().orElse(0))
+                        .reversed()
+                        .thenComparing(byName);
+            case "unread" ->
+                Comparator.<TopicSummary>comparingLong(
+                                topic -> topic.row().total().unreadBytes().orElse(0L))
                         .reversed()
                         .thenComparing(byName);
             default ->
@@ -96,7 +104,9 @@ final class PagedListJson {
                 .put("name", topic.name())
                 .put("queues", topic.queues())
                 .put("type", topic.row().type())
-                .put("retentionMillis", topic.row().topic().settings().getRetentionMillis());
+                .put("retentionMillis", topic.row().topic().settings().getRetentionMillis())
+                .put("reserveBytes", topic.row().topic().settings().getReserveBytes());
+        TopicUsage.JSON.into(node, topic.row().total());
         put(node, "messages", topic.messages());
         put(node, "rate", topic.rate());
         topic.brokerGroups().forEach(node.putArray("brokerGroups")::add);

@@ -6,6 +6,7 @@ import io.argosy.admin.query.DescribeCluster;
 import io.argosy.admin.query.ListGroups;
 import io.argosy.admin.query.ListResult;
 import io.argosy.admin.query.ListTopics;
+import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -42,12 +43,12 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
         }
         if (all.down()) {
             // No broker is available to check the user's permissions, so show nothing.
-            return all.restrictedTo(CachedClusterSnapshot.Status.HIDDEN, Set.of(), Set.of());
+            return all.restrictedTo(CachedClusterSnapshot.Status.HIDDEN, List.of(), Set.of());
         }
         try {
             return all.restrictedTo(
                     CachedClusterSnapshot.Status.of(cluster.get()),
-                    topics.get().items().stream().map(row -> row.topic().name()).collect(Collectors.toSet()),
+                    topics.get().items(),
                     groups.get().items().stream().map(GroupStatsSample::name).collect(Collectors.toSet()));
         } catch (CommandFailure e) {
             return CachedClusterSnapshot.NOTHING.withProblem(e.getMessage(), false);

@@ -72,6 +72,11 @@ record AdminCaller(
         return !isUser() || rights.allows(user, wanted) ? Optional.empty() : Optional.of(wanted);
     }
 
+    /** Returns whether responses may include figures about the whole broker group. */
+    boolean seesCluster() {
+        return !isUser() || rights.allows(user, AccessPermission.DESCRIBE_CLUSTER);
+    }
+
     /** Returns whether listings may show the topic to this caller. */
     boolean seesTopic(String name) {
         return may(Action.DESCRIBE, Resource.TOPIC, name);

@@ -2,6 +2,7 @@ package io.argosy.broker.protocol.admin;
 
 import static io.argosy.broker.protocol.admin.DelayedMessageHandler.LOOKUPS_MAX;
 
+import io.argosy.broker.leader.retention.SpaceReporter;
 import io.argosy.broker.protocol.admin.PendingMessageCounter.TopicCounts;
 import io.argosy.broker.state.command.ConfigureTopic;
 import io.argosy.broker.state.command.CreateTopic;
@@ -34,6 +35,7 @@ import io.argosy.proto.v1.ListTopicsRequest;
 import io.argosy.proto.v1.ListTopicsResponse;
 import io.argosy.proto.v1.QueueInfo;
 import io.argosy.proto.v1.SpreadTopicRequest;
+import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.access.AccessPermission.Action;
 import io.argosy.wire.access.AccessPermission.Resource;
@@ -330,7 +332,18 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
             return;
         }
         call.onLeaderOr(settings, () -> {
-            page.stream().map(new TopicAndGroupStatistics(parts)::ofTopic).forEach(response::addFigures);
+            // Measure all topics for the first page only.
+            SpaceReporter reporter = parts.leading().space();
+            SpaceReporter.Report space = request.getAfter().isEmpty() ? reporter.recent() : reporter.latest();
+            TopicAndGroupStatistics statistics = new TopicAndGroupStatistics(parts);
+            for (TopicView topic : page) {
+                TopicFigures.Builder figures = statistics.ofTopic(topic).toBuilder();
+                space.topic(topic).ifPresent(figures::setSpace);
+                response.addFigures(figures);
+            }
+            if (operator.seesCluster()) {
+                response.setLogSpace(space.log());
+            }
             call.respond(response.build());
         });
     }
@@ -364,7 +377,19 @@ record TopicHandler(AdminDependencies parts, InstantSource clock) {
             response.setAllReaders(response.getReadersCount() == readers.size()
                     && operator.may(Action.MANAGE, Resource.TOPIC, topic.name()));
         }
-        call.respond(response.build());
+        if (!request.getWithSpace()) {
+            call.respond(response.build());
+            return;
+        }
+        boolean seesCluster = AdminCaller.current().seesCluster();
+        call.onLeaderOr(response.build(), () -> {
+            SpaceReporter.Report space = parts.leading().space().recent();
+            space.topic(topic).ifPresent(response::setSpace);
+            if (seesCluster) {
+                response.setLogSpace(space.log());
+            }
+            call.respond(response.build());
+        });
     }
 
     private void addUse(TopicView topic, DescribeTopicResponse.Builder response) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import com.google.protobuf.ByteString;
+import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.CancelPendingMessage;
@@ -314,6 +315,25 @@ class TopicBacklogsTest {
         apply(new TrimLog(now, oldIndex));
         assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(bytes);
         assertThat(backlog(ORDERS).lowerBound()).isFalse();
+    }
+
+    @Test
+    void savedMessagesStayStoredAndUnreadAfterATrim() {
+        LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+        leader.commit(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
+        leader.commit(new CreateTopic(now, "orders", QUEUES, LONG_RETENTION));
+        TopicBacklogs measured = new TopicBacklogs(leader.state, expired::contains, () -> 0);
+        leader.commit(plain(ORDERS, 0, ClientHash.NONE, 1000));
+        long bytes = measured.all().get(0).unreadBytes();
+
+        SavingLeader.saveAndTrimAll(leader);
+
+        assertThat(measured.all().get(0).unreadBytes()).isEqualTo(bytes);
+        assertThat(measured.all().get(0).unreadLogBytes()).isZero();
+        assertThat(measured.all().get(0).storedBytes()).isGreaterThanOrEqualTo(bytes);
+        leader.commit(plain(ORDERS, 0, ClientHash.NONE, 1000));
+        assertThat(measured.all().get(0).unreadBytes()).isEqualTo(2 * bytes);
+        assertThat(measured.all().get(0).unreadLogBytes()).isEqualTo(bytes);
     }
 
     @Test

@@ -92,6 +92,34 @@ public final class MetricCatalog {
                     "How far this machine's clock is ahead of the majority of replicas, or of the only other"
                             + " replica that responds; negative if it is behind"),
             gauge("argosy_log_bytes", "Size of the log on disk"),
+            gauge(
+                    "argosy_log_limit_bytes",
+                    "Limit of the log: raft.maxBytes, or else the size that the free disk space allows"),
+            gauge(
+                    "argosy_log_free_bytes",
+                    "Limit of the log minus its size. The oldest messages are deleted once less than a quarter of the"
+                            + " limit is free"),
+            gauge("argosy_reserve_pool_bytes", "Size of the reserve pool; 0 below feature level 16"),
+            gauge("argosy_reserve_pool_used_bytes", "Unread bytes of all protected topics"),
+            gauge(
+                    "argosy_topic_stored_bytes",
+                    "The topic's part of the log, plus its saved messages. This and the next four metrics need feature"
+                            + " level 16, and cover the 10,000 topics with the most stored bytes",
+                    "topic"),
+            gauge(
+                    "argosy_topic_unread_bytes",
+                    "Size of the messages that the topic's slowest consumer group has not acknowledged, or of all its"
+                            + " messages if it has no consumer group",
+                    "topic"),
+            gauge("argosy_topic_saved_bytes", "Size of the topic's messages that were saved before a trim", "topic"),
+            gauge(
+                    "argosy_topic_reserve_share_bytes",
+                    "Unread bytes up to which the topic is protected, if no other topic changes",
+                    "topic"),
+            gauge(
+                    "argosy_topic_protected",
+                    "1 while the reserve pool has room for all unread messages of the topic",
+                    "topic"),
             histogram(
                     "argosy_log_fsync_seconds",
                     "Duration of one fsync of the log, or of the file with the Raft term and vote"),

@@ -7,23 +7,28 @@ import io.argosy.admin.query.DeletedResource;
 import io.argosy.admin.query.ListDeletedResources;
 import io.argosy.admin.query.ListResult;
 import io.argosy.admin.query.ListTopics;
+import io.argosy.admin.query.ListTopics.Row;
+import io.argosy.admin.query.LogUsage;
 import io.argosy.cli.connection.MultiBrokerGroupCommand;
-import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.cli.output.TerminalTable;
 import io.argosy.proto.v1.TopicFigures;
 import java.util.Comparator;
-import java.util.function.ToLongFunction;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code argosy topic list}: lists all topics with their message counts. */
+/** {@code argosy topic list}: lists all topics with their message counts and sizes. */
 @Command(
         name = "list",
         description = {
-            "Lists all topics. For each topic, shows how many messages are stored and how many were" + " ever written.",
+            "Lists all topics with their message counts and their stored and unread bytes, and shows the free space in the"
+                    + " log.",
             "Exits with code 5 if a broker group could not be queried."
         },
-        footer = {"argosy topic list", "argosy topic list --deleted"})
+        footer = {"argosy topic list", "argosy topic list --sort stored", "argosy topic list --deleted"})
 public final class ListTopicsCommand extends MultiBrokerGroupCommand {
 
     /** The values of {@code --sort}. */
@@ -32,21 +37,26 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
         written,
         /** Sorts by the number of stored messages, largest first. */
         messages,
+        /** Sorts by the stored bytes in all broker groups, largest first. */
+        stored,
+        /** Sorts by the unread bytes in all broker groups, largest first. */
+        unread,
         name;
 
-        private Comparator<ListedTopic> comparator() {
+        private Comparator<Row> comparator() {
             return switch (this) {
-                case written -> most(TopicFigures::getWritten);
-                case messages -> most(TopicFigures::getMessages);
-                case name -> Comparator.comparing(ListedTopic::name);
+                case written -> most(row -> row.topic().figures().map(TopicFigures::getWritten));
+                case messages -> most(row -> row.topic().figures().map(TopicFigures::getMessages));
+                case stored -> most(row -> row.total().storedBytes());
+                case unread -> most(row -> row.total().unreadBytes());
+                case name -> Comparator.comparing(row -> row.topic().name());
             };
         }
 
-        private static Comparator<ListedTopic> most(ToLongFunction<TopicFigures> figure) {
-            return Comparator.<ListedTopic>comparingLong(
-                            topic -> topic.figures().map(figure::applyAsLong).orElse(0L))
+        private static Comparator<Row> most(Function<Row, Optional<Long>> figure) {
+            return Comparator.<Row>comparingLong(row -> figure.apply(row).orElse(0L))
                     .reversed()
-                    .thenComparing(ListedTopic::name);
+                    .thenComparing(row -> row.topic().name());
         }
     }
 
@@ -73,11 +83,17 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
             common.output().list(new ListDeletedResources(DeletedResource.Kind.TOPIC).run(admin, each));
             return;
         }
-        ListResult<ListTopics.Row> topics = new ListTopics().run(admin, each);
+        ListResult<Row> topics = new ListTopics().run(admin, each);
         if (order != null) {
-            topics.items().sort(Comparator.comparing(ListTopics.Row::topic, order.comparator()));
+            topics.items().sort(order.comparator());
         }
-        common.output().list(topics);
+        List<LogUsage> logs = LogUsage.of(topics.items());
+        common.output().list(topics, () -> TerminalTable.of(topics.fields(), topics.items()) + logTable(logs));
         common.noteIfEmptyForUser(topics.items());
+    }
+
+    /** Returns an empty line and the table of the logs, or nothing if no broker group has reported its log. */
+    static String logTable(List<LogUsage> logs) {
+        return logs.isEmpty() ? "" : System.lineSeparator() + TerminalTable.of(LogUsage.FIELDS, logs);
     }
 }

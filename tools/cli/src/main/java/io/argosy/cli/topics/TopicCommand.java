@@ -103,11 +103,11 @@ public final class TopicCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy topic describe}: shows a topic's queues and their offsets. */
+    /** {@code argosy topic describe}: shows a topic's settings, sizes and queues. */
     @Command(
             name = "describe",
             description = {
-                "Shows the queues of a topic and their offsets, in all broker groups that host it.",
+                "Shows the settings, sizes and queues of a topic, in all broker groups that host it.",
                 "Exits with code 5 if a broker group could not be queried."
             },
             footer = "argosy topic describe orders")
@@ -121,6 +121,9 @@ public final class TopicCommand extends ParentCommand {
             common.show(
                     found,
                     () -> TerminalTable.of(ListTopics.FIELDS, found.topic().rows())
+                            + System.lineSeparator()
+                            + TerminalTable.of(DescribeTopic.SPACE, found.spaceRows())
+                            + ListTopicsCommand.logTable(found.logs())
                             + System.lineSeparator()
                             + TerminalTable.of(DescribeTopic.QUEUES, found.queues()));
         }

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -103,6 +104,42 @@ final class FiguresTest {
                 producer.send(Message.of(topic, "x".getBytes(UTF_8)));
             }
         }
+    }
+
+    @Test
+    void aTopicIsShownWithItsStoredAndUnreadBytes() throws IOException {
+        assertThat(run("topic", "create", "scans", "--queues", "1").code()).isZero();
+        byte[] body = new byte[500_000];
+        new Random(1).nextBytes(body);
+        try (Producer producer = client.producer().build()) {
+            for (int i = 0; i < 4; i++) {
+                producer.send(Message.of("scans", body));
+            }
+        }
+
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            JsonNode largest = items("topic", "list", "--sort", "stored").get(0);
+            assertThat(largest.get("name").asText()).isEqualTo("scans");
+            assertThat(largest.path("storedBytes").asLong()).isBetween(2_000_000L, 2_002_000L);
+            assertThat(largest.path("unreadBytes")).isEqualTo(largest.path("storedBytes"));
+            assertThat(largest.path("protected").asBoolean()).isTrue();
+            assertThat(largest.path("logFreeBytes").asLong()).isPositive();
+        });
+        assertThat(run("topic", "list").out())
+                .containsPattern("scans +4 +4 +1.9MiB +1.9MiB +yes")
+                .contains("LOG FREE");
+
+        assertThat(run("group", "create", "scanners").code()).isZero();
+        assertThat(run("group", "seek", "scanners", "scans", "--to-latest").code())
+                .isZero();
+
+        await().atMost(PATIENCE)
+                .untilAsserted(
+                        () -> assertThat(run("topic", "describe", "scans").out())
+                                .containsPattern("1.9MiB +0B +0B +\\S+ +yes"));
+        JsonNode described = run("topic", "describe", "scans", "-o", "json").json();
+        assertThat(described.get("storedBytes").asLong()).isBetween(2_000_000L, 2_002_000L);
+        assertThat(described.at("/logList/0/logBytes").asLong()).isGreaterThan(2_000_000L);
     }
 
     @Test

@@ -121,6 +121,10 @@ final class OperatorUsersTest {
 
         done("root", "acl", "grant", "clerk", "describe", "topic:clerk-a");
         assertThat(names(done("clerk", "topic", "list", "-o", "json"))).containsExactly("clerk-a");
+        assertThat(done("clerk", "topic", "list").out()).contains("STORED").doesNotContain("LOG FREE");
+        assertThat(done("clerk", "topic", "describe", "clerk-a").out())
+                .contains("STORED")
+                .doesNotContain("LOG FREE");
         JsonNode found = done("clerk", "message", "list", "clerk-a", "-o", "json")
                 .json()
                 .get("items")

@@ -5,11 +5,16 @@ import io.argosy.admin.AdminClient;
 import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.OutputFields;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DescribeTopicResponse;
 import io.argosy.proto.v1.QueueInfo;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
-/** Describes the settings and queues of a topic in all broker groups that host it. */
+/** Describes the settings, space and queues of a topic in all broker groups that host it. */
 public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeTopic.Result> {
 
     /**
@@ -27,7 +32,38 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .json("brokerGroup", Queue::brokerGroup)
             .column("BROKER GROUP", queue -> queue.oneOfMany ? queue.brokerGroup : "", ColumnLayout.SPARSE);
 
-    public record Result(TopicSettingsByBrokerGroup topic, List<Queue> queues) implements QueryResult {
+    /** The space that the topic takes in one broker group. */
+    public record Space(String brokerGroup, TopicUsage usage) {}
+
+    public static final OutputFields<Space> SPACE = new OutputFields<Space>()
+            .both("BROKER GROUP", "brokerGroup", Space::brokerGroup)
+            .json(Space::usage, TopicUsage.JSON)
+            .column("STORED", space -> space.usage.storedText())
+            .column("UNREAD", space -> space.usage.unreadText())
+            .column("SAVED", space -> space.usage.savedText(), ColumnLayout.PLAIN.leftOut(1))
+            .column("SHARE", space -> space.usage.shareText(), ColumnLayout.PLAIN.leftOut(2))
+            .column("PROTECTED", space -> space.usage.protectedText());
+
+    /**
+     * The description of the topic.
+     *
+     * @param logs the logs of the topic's broker groups; empty if the caller may not describe the cluster
+     */
+    public record Result(TopicSettingsByBrokerGroup topic, List<Queue> queues, List<Space> spaces, List<LogUsage> logs)
+            implements QueryResult {
+
+        private TopicUsage total() {
+            return TopicUsage.sum(spaces.stream().map(Space::usage).toList());
+        }
+
+        /** Returns a row for each broker group, and a row with the sums if there are several. */
+        public List<Space> spaceRows() {
+            return spaces.size() == 1
+                    ? spaces
+                    : Stream.concat(spaces.stream(), Stream.of(new Space("(total)", total())))
+                            .toList();
+        }
+
         @Override
         public String kind() {
             return "TopicDescription";
@@ -35,18 +71,40 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
 
         @Override
         public ObjectNode json() {
-            return topic.json().set("queueList", QUEUES.array(queues));
+            ObjectNode json = TopicUsage.JSON.into(topic.json(), total());
+            json.set("spaceList", SPACE.array(spaces));
+            json.set("logList", LogUsage.FIELDS.array(logs));
+            return json.set("queueList", QUEUES.array(queues));
         }
     }
 
     @Override
     public Result run(AdminClient admin, BrokerGroupFanOut each) {
-        var parts = each.ask(admin, each.groups(admin), where -> admin.at(where).describeTopic(name, false));
+        var request = DescribeTopicRequest.newBuilder()
+                .setName(name)
+                .setWithSpace(true)
+                .build();
+        var parts = each.ask(
+                admin, each.groups(admin), where -> admin.at(where).call(AdminGrpc.getDescribeTopicMethod(), request));
+        List<Space> spaces = new ArrayList<>();
+        List<LogUsage> logs = new ArrayList<>();
+        for (var part : parts) {
+            DescribeTopicResponse response = part.answer();
+            String brokerGroup = part.group().name();
+            spaces.add(new Space(
+                    brokerGroup,
+                    new TopicUsage(response.hasSpace() ? Optional.of(response.getSpace()) : Optional.empty())));
+            if (response.hasLogSpace()) {
+                logs.add(new LogUsage(brokerGroup, response.getLogSpace()));
+            }
+        }
         return new Result(
                 TopicSettingsByBrokerGroup.of(parts, DescribeTopicResponse::getTopic),
                 BrokerGroupFanOut.rows(
                         parts,
                         DescribeTopicResponse::getQueuesList,
-                        (queue, group) -> new Queue(queue, group, parts.size() > 1)));
+                        (queue, group) -> new Queue(queue, group, parts.size() > 1)),
+                spaces,
+                logs);
     }
 }

@@ -5,22 +5,53 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.admin.format.ColumnLayout;
 import io.argosy.admin.format.Durations;
 import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.proto.v1.LogSpace;
 import io.argosy.proto.v1.TopicFigures;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.proto.v1.TopicType;
 import io.argosy.proto.v1.WhenFull;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /** Lists the topics, with one row for each broker group that hosts a topic. */
 public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.Row>> {
 
-    public record Row(ListedTopic topic, String brokerGroup) {
+    /**
+     * A topic in one broker group.
+     *
+     * @param sum the space that the topic takes in all its broker groups; empty if it has only this one
+     */
+    public record Row(ListedTopic topic, String brokerGroup, Optional<TopicUsage> sum) {
+
+        public Row(ListedTopic topic, String brokerGroup) {
+            this(topic, brokerGroup, Optional.empty());
+        }
 
         /** Creates a row without message counts. */
         public Row(TopicInfo settings, String brokerGroup) {
             this(new ListedTopic(settings, Optional.empty()), brokerGroup);
+        }
+
+        /** Returns the space that the topic takes in this broker group. */
+        public TopicUsage usage() {
+            return new TopicUsage(topic.figures().filter(TopicFigures::hasSpace).map(TopicFigures::getSpace));
+        }
+
+        /** Returns the space that the topic takes in all its broker groups. */
+        public TopicUsage total() {
+            return sum.orElseGet(this::usage);
+        }
+
+        /** Returns a table cell about the space, which stays empty in a row without message counts. */
+        private Optional<String> usageCell(Function<TopicUsage, String> text) {
+            return topic.figures().map(any -> text.apply(usage()));
         }
 
         /** Returns the topic type. Older brokers report none, which means normal. */
@@ -68,6 +99,13 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                             .map(DeletedResource::time),
                     ColumnLayout.SPARSE.leftOut(1))
             .both("WHEN FULL", "whenFull", Row::whenFull, ColumnLayout.PLAIN.leftOut(1))
+            .json("reserveBytes", row -> row.topic.settings().getReserveBytes())
+            .column(
+                    "RESERVE",
+                    row -> Optional.of(row.topic.settings().getReserveBytes())
+                            .filter(bytes -> bytes > 0)
+                            .map(TextFormatting::size),
+                    ColumnLayout.SPARSE.leftOut(4))
             .both("TYPE", "type", Row::type)
             .both("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.leftOut(4))
             .both(
@@ -79,11 +117,38 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "WRITTEN",
                     "written",
                     row -> row.topic.figures().map(TopicFigures::getWritten),
-                    ColumnLayout.SPARSE.at(2).leftOut(5));
+                    ColumnLayout.SPARSE.at(2).leftOut(5))
+            .json(Row::usage, TopicUsage.JSON)
+            .json("totalStoredBytes", row -> row.total().storedBytes())
+            .json("totalUnreadBytes", row -> row.total().unreadBytes())
+            .json("logFreeBytes", row -> row.topic.log().map(LogSpace::getFreeBytes))
+            .column("STORED", row -> row.usageCell(TopicUsage::storedText), ColumnLayout.SPARSE.at(3))
+            .column("UNREAD", row -> row.usageCell(TopicUsage::unreadText), ColumnLayout.SPARSE.at(4))
+            .column(
+                    "PROTECTED",
+                    row -> row.usageCell(TopicUsage::protectedText),
+                    ColumnLayout.SPARSE.at(5).leftOut(7))
+            .column("TOTAL STORED", row -> row.sum.map(TopicUsage::storedText), ColumnLayout.SPARSE.leftOut(1))
+            .column("TOTAL UNREAD", row -> row.sum.map(TopicUsage::unreadText), ColumnLayout.SPARSE.leftOut(1));
 
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut each) {
-        return new ListResult<>(
-                "Topic", each.list(admin, where -> admin.at(where).topics("", true), Row::new), FIELDS);
+        List<Row> rows = each.list(admin, where -> admin.at(where).topics("", true), Row::new);
+        return new ListResult<>("Topic", withSums(rows), FIELDS);
+    }
+
+    /** Adds the sums to the rows of topics that span several broker groups. The result is modifiable. */
+    static List<Row> withSums(List<Row> rows) {
+        Map<String, List<TopicUsage>> parts = new HashMap<>();
+        rows.forEach(row -> parts.computeIfAbsent(row.topic.name(), name -> new ArrayList<>())
+                .add(row.usage()));
+        List<Row> summed = new ArrayList<>(rows.size());
+        for (Row row : rows) {
+            Optional<TopicUsage> sum = Optional.ofNullable(parts.get(row.topic.name()))
+                    .filter(usages -> usages.size() > 1)
+                    .map(TopicUsage::sum);
+            summed.add(new Row(row.topic, row.brokerGroup, sum));
+        }
+        return summed;
     }
 }

@@ -6,6 +6,7 @@ import { L, b, big, breakable, clock, command, duration, gigabytes, h, n, name, 
 import { actionButton } from './dialog.js';
 import { figures, noBroker, noSubscriber, noTopics, none, page, pageHeader, routes, section } from './layout.js';
 import { link } from './navigation.js';
+import { logSection, spaceCells, spaceColumns, spaceFigures } from './space.js';
 import { issueLink, issueShape, issueTexts, issueTitle } from './troubles.js';
 
 // ---------------------------------------------------------------- consumer group states
@@ -108,10 +109,11 @@ routes.topics = (resource, query) => (resource ? topicPage(resource) : page('top
   const list = listing('topics', query, a, L('Filter by name', '名称包含')), past = sparklines(a.items.map(t => t.past));
   return [
     pageHeader({ title: L('Topics', '主题'), sentence: a.all || query.get('find') ? produceRateText(a.rate) : noTopics(a), cli: ['argosy', 'topic', 'list'], acts: [toDeleted(), actionButton(L('Create a topic', '创建主题'), createTopic)] }),
-    list.tools([['', L('Busiest', '最忙')], ['stored', L('Largest', '最大')], ['name', L('Name', '名称')]]),
-    h('div.w12', {}, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past, { en: 'Messages', zh: '消息数', num: true }, { en: 'Retention', zh: '保留', num: true, less: true }, { en: 'Queues', zh: '队列', num: true, less: true }, { en: 'Ordering', zh: '顺序', less: true }, { en: 'Broker group', zh: 'Broker 组', less: true }],
-      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), duration(t.retentionMillis / 1000), n(t.queues), t.type === 'fifo' ? L('FIFO', '有序') : '–', t.brokerGroups.join(', ')]), L('Topics', '主题'))),
+    list.tools([['', L('Busiest', '最忙')], ['stored', L('Largest', '最大')], ['unread', L('Most unread', '未读最多')], ['name', L('Name', '名称')]]),
+    h('div.w12', {}, table([{ en: 'Topic', zh: '主题', wide: true }, { en: 'Produced/s', zh: '生产/秒', num: true }, past, { en: 'Messages', zh: '消息数', num: true, less: true }, ...spaceColumns, { en: 'Retention', zh: '保留', num: true, less: true }, { en: 'Queues', zh: '队列', num: true, less: true }, { en: 'Ordering', zh: '顺序', less: true }, { en: 'Broker group', zh: 'Broker 组', less: true }],
+      a.items.map(t => [name(t.name, link('topics', t.name)), rate(t.rate), past.draw(t.past), n(t.messages), ...spaceCells(t), duration(t.retentionMillis / 1000), n(t.queues), t.type === 'fifo' ? L('FIFO', '有序') : '–', t.brokerGroups.join(', ')]), L('Topics', '主题'))),
     list.pager(),
+    logSection(a.logs),
   ];
 }));
 
@@ -137,10 +139,12 @@ const topicPage = resource => page('topics/' + encodeURIComponent(resource), nul
       [L('Ordering', '顺序'), t.type === 'fifo' ? L('FIFO', '有序') : L('none', '无'), t.type === 'fifo' ? L('per message group', '按消息组') : L('queues are independent', '队列互相独立')],
       f && [L('Produced, messages/s', '生产，条/秒'), rate(f.rate), L('Chart: last ', '图：最近 ') + L(past.en, past.zh), past.draw(f.past)],
     ]),
+    spaceFigures(t),
     section(L('Consumer groups', '消费组'), 12, a.readers.length ? table(pick(groupColumns, [0, 1, 2, 3, 5, 6, 7]), a.readers.map(g => pick(groupRow(g), [0, 1, 2, 3, 5, 6, 7])), L('Consumer groups', '消费组')) : h('p', {}, noKnownSubscriber(a), L(' Messages are deleted when their retention period ends.', '消息到期后删除。')),
       a.readerCount > a.readers.length && h('p.small', {}, L(`Showing ${a.readers.length} of ${n(a.readerCount)} consumer groups, sorted by severity.`, `${n(a.readerCount)} 个消费组中的 ${a.readers.length} 个，问题优先。`))),
     section(L('Queues', '队列'), 12, table([{ en: 'Queue', zh: '队列' }, { en: 'Start offset', zh: '起始位点', num: true, less: true }, { en: 'End offset', zh: '结束位点', num: true }, { en: 'Messages', zh: '消息数', num: true }, { en: 'Share', zh: '占比' }], queues.slice(0, 16).map(q => [`${q.brokerGroup}/${q.queueId}`, String(q.minOffset), String(q.maxOffset), n(q.messages), bar(q.messages / most, n(q.messages))]), L('Queues', '队列')),
       queues.length > 16 && h('p.small', {}, L(`Showing 16 of ${queues.length} queues. The command above lists all queues.`, `${queues.length} 个队列中的 16 个，上面的命令显示全部。`))),
+    logSection(t.logList),
   ];
 });
 

@@ -21,6 +21,7 @@ import io.argosy.proto.v1.ListGroupsRequest;
 import io.argosy.proto.v1.ListGroupsResponse;
 import io.argosy.proto.v1.ListTopicsRequest;
 import io.argosy.proto.v1.ListTopicsResponse;
+import io.argosy.proto.v1.LogSpace;
 import io.argosy.proto.v1.PausedGroup;
 import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.TopicFigures;
@@ -51,8 +52,13 @@ public interface BrokerGroupAdmin {
      * One entry of a topic listing.
      *
      * @param figures the topic's statistics; empty if the broker group has no leader or runs an older version
+     * @param log the space in the broker group's log; also empty if the caller may not describe the cluster
      */
-    record ListedTopic(TopicInfo settings, Optional<TopicFigures> figures) {
+    record ListedTopic(TopicInfo settings, Optional<TopicFigures> figures, Optional<LogSpace> log) {
+        public ListedTopic(TopicInfo settings, Optional<TopicFigures> figures) {
+            this(settings, figures, Optional.empty());
+        }
+
         public String name() {
             return settings.getName();
         }
@@ -209,8 +215,9 @@ public interface BrokerGroupAdmin {
     private static List<ListedTopic> topicsIn(ListTopicsResponse page) {
         Map<String, TopicFigures> figures = new HashMap<>();
         page.getFiguresList().forEach(each -> figures.put(each.getName(), each));
+        Optional<LogSpace> log = page.hasLogSpace() ? Optional.of(page.getLogSpace()) : Optional.empty();
         return page.getTopicsList().stream()
-                .map(topic -> new ListedTopic(topic, Optional.ofNullable(figures.get(topic.getName()))))
+                .map(topic -> new ListedTopic(topic, Optional.ofNullable(figures.get(topic.getName())), log))
                 .toList();
     }
 

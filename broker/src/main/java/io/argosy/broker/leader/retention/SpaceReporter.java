@@ -1,0 +1,93 @@
+package io.argosy.broker.leader.retention;
+
+import io.argosy.broker.state.saved.SavedMessageTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.LogSpace;
+import io.argosy.proto.v1.TopicSpace;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftStatus;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Reports the space in the log and in the reserve pool, and each topic's use of it, for admin responses and metrics.
+ * Any thread may call it. It may block on the disk.
+ */
+public record SpaceReporter(
+        RaftNode raft,
+        RetentionConfig config,
+        TopicBacklogs backlogs,
+        ReserveAllocator reserves,
+        SavedMessageTable saved) {
+
+    /** Reports the current figures, unless measuring is slow; see {@link TopicBacklogs#recent}. */
+    public Report recent() {
+        return new Report(this, reserves.recent());
+    }
+
+    /** Reports the figures that the leader measured a few seconds ago, which is cheaper than {@link #recent}. */
+    public Report latest() {
+        ReserveAllocation latest = reserves.latest();
+        return latest.hasPool() ? new Report(this, latest) : recent();
+    }
+
+    /** The figures of one measurement. */
+    public static final class Report {
+
+        private final SpaceReporter source;
+        private final ReserveAllocation allocation;
+        private final Map<Integer, TopicBacklog> byTopicId = new HashMap<>();
+
+        private Report(SpaceReporter source, ReserveAllocation allocation) {
+            this.source = source;
+            this.allocation = allocation;
+            allocation
+                    .backlogs()
+                    .forEach(backlog -> byTopicId.put(backlog.topic().topicId(), backlog));
+        }
+
+        public LogSpace log() {
+            RaftStatus status = source.raft.status();
+            long limitBytes = source.config.room().logBytesMax(status.logBytes(), status.spareBytes());
+            return LogSpace.newBuilder()
+                    .setLogBytes(status.logBytes())
+                    .setLimitBytes(limitBytes)
+                    .setFreeBytes(Math.max(0, limitBytes - status.logBytes()))
+                    .setTrimBytes((long) (source.config.trimShare() * limitBytes))
+                    .setPoolBytes(allocation.poolBytes())
+                    .setPoolUsedBytes(allocation.usedBytes())
+                    .build();
+        }
+
+        /** Returns the figures of the topics by name; empty below feature level 16. */
+        public Map<String, TopicSpace> byName(List<TopicView> topics) {
+            Map<String, TopicSpace> byName = new HashMap<>();
+            topics.forEach(topic -> topic(topic).ifPresent(space -> byName.put(topic.name(), space)));
+            return byName;
+        }
+
+        /**
+         * Returns the topic's figures; empty below feature level 16. A topic that is newer than the measurement is
+         * measured now, and its protection is left unset.
+         */
+        public Optional<TopicSpace> topic(TopicView topic) {
+            if (!allocation.hasPool()) {
+                return Optional.empty();
+            }
+            TopicBacklog measured = byTopicId.get(topic.topicId());
+            TopicBacklog backlog = measured == null ? source.backlogs.of(topic) : measured;
+            TopicSpace.Builder space = TopicSpace.newBuilder()
+                    .setStoredBytes(backlog.storedBytes())
+                    .setUnreadBytes(backlog.unreadBytes())
+                    .setLowerBound(backlog.lowerBound())
+                    .setSavedBytes(source.saved.bytesOf(topic.topicId()));
+            if (measured != null) {
+                space.setShareBytes(allocation.shareBytes(topic.topicId()))
+                        .setIsProtected(allocation.isProtected(topic.topicId()));
+            }
+            return Optional.of(space.build());
+        }
+    }
+}

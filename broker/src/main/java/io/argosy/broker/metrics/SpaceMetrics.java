@@ -1,0 +1,120 @@
+package io.argosy.broker.metrics;
+
+import io.argosy.broker.leader.retention.SpaceReporter;
+import io.argosy.broker.state.topic.TopicCatalog;
+import io.argosy.proto.v1.LogSpace;
+import io.argosy.proto.v1.TopicSpace;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.UncheckedIOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The metrics for the space in the log and in the reserve pool, and for each topic's use of it. A topic's gauges stay
+ * registered between scrapes, because registering thousands of gauges takes much longer than reading them.
+ */
+final class SpaceMetrics {
+
+    private static final Logger log = LoggerFactory.getLogger(SpaceMetrics.class);
+
+    /** The maximum number of topics with metrics. Beyond it, the topics with the fewest stored bytes are left out. */
+    static final int TOPICS_MAX = 10_000;
+
+    private static final Comparator<Map.Entry<String, TopicSpace>> LARGEST_FIRST =
+            Comparator.<Map.Entry<String, TopicSpace>>comparingLong(
+                            topic -> -topic.getValue().getStoredBytes())
+                    .thenComparing(Map.Entry::getKey);
+
+    private final MeterRegistry registry;
+    private final Map<String, TopicGauges> byTopic = new HashMap<>();
+    private volatile LogSpace logSpace = LogSpace.getDefaultInstance();
+
+    private final class TopicGauges {
+        private final List<Gauge> gauges;
+        private volatile TopicSpace space = TopicSpace.getDefaultInstance();
+
+        TopicGauges(String topic) {
+            gauges = List.of(
+                    gauge(
+                            topic,
+                            "stored.bytes",
+                            "Log space and saved messages of the topic",
+                            TopicSpace::getStoredBytes),
+                    gauge(topic, "unread.bytes", "Size of the topic's unread messages", TopicSpace::getUnreadBytes),
+                    gauge(topic, "saved.bytes", "Size of the topic's saved messages", TopicSpace::getSavedBytes),
+                    gauge(
+                            topic,
+                            "reserve.share.bytes",
+                            "Unread bytes up to which the topic is protected",
+                            now -> now.hasShareBytes() ? (double) now.getShareBytes() : Double.NaN),
+                    gauge(
+                            topic,
+                            "protected",
+                            "1 while the reserve pool has room for the topic's unread messages",
+                            now -> !now.hasIsProtected() ? Double.NaN : now.getIsProtected() ? 1 : 0));
+        }
+
+        private Gauge gauge(String topic, String name, String description, ToDoubleFunction<TopicSpace> value) {
+            return Gauge.builder("argosy.topic." + name, () -> value.applyAsDouble(space))
+                    .description(description)
+                    .tag("topic", topic)
+                    .register(registry);
+        }
+    }
+
+    SpaceMetrics(MeterRegistry registry) {
+        this.registry = registry;
+        gauge("argosy.log.limit.bytes", "Size at which the log is full", LogSpace::getLimitBytes);
+        gauge("argosy.log.free.bytes", "The limit of the log minus its size", LogSpace::getFreeBytes);
+        gauge("argosy.reserve.pool.bytes", "Size of the reserve pool", LogSpace::getPoolBytes);
+        gauge("argosy.reserve.pool.used.bytes", "Unread bytes of all protected topics", LogSpace::getPoolUsedBytes);
+    }
+
+    private void gauge(String name, String description, ToDoubleFunction<LogSpace> value) {
+        Gauge.builder(name, () -> value.applyAsDouble(logSpace))
+                .description(description)
+                .register(registry);
+    }
+
+    /** Measures the values for the next scrape. Call it from one thread at a time. */
+    void refresh(SpaceReporter reporter, TopicCatalog topics) {
+        try {
+            SpaceReporter.Report report = reporter.recent();
+            update(report.log(), report.byName(topics.all()));
+        } catch (UncheckedIOException e) {
+            // The scrape must not fail, because the other metrics are what shows that the disk has a problem.
+            log.warn("the metrics for log space keep their previous values cause={}", e.getMessage());
+        }
+    }
+
+    /** Sets the values, given the figures by topic name. */
+    void update(LogSpace newLogSpace, Map<String, TopicSpace> topics) {
+        logSpace = newLogSpace;
+        Set<String> shown = topics.size() <= TOPICS_MAX
+                ? topics.keySet()
+                : topics.entrySet().stream()
+                        .sorted(LARGEST_FIRST)
+                        .limit(TOPICS_MAX)
+                        .map(Map.Entry::getKey)
+                        .collect(Collectors.toSet());
+        byTopic.forEach((name, topic) -> {
+            if (!shown.contains(name)) {
+                topic.gauges.forEach(registry::remove);
+            }
+        });
+        byTopic.keySet().retainAll(shown);
+        topics.forEach((name, space) -> {
+            if (shown.contains(name)) {
+                byTopic.computeIfAbsent(name, TopicGauges::new).space = space;
+            }
+        });
+    }
+}

@@ -1,0 +1,46 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.format.ColumnLayout;
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.proto.v1.LogSpace;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The space in the log and in the reserve pool of a broker group. */
+public record LogUsage(String brokerGroup, LogSpace space) {
+
+    public static final OutputFields<LogUsage> FIELDS = new OutputFields<LogUsage>()
+            .both("BROKER GROUP", "brokerGroup", LogUsage::brokerGroup)
+            .json("logBytes", log -> log.space.getLogBytes())
+            .json("freeBytes", log -> log.space.getFreeBytes())
+            .json("limitBytes", log -> log.space.getLimitBytes())
+            .json("trimBytes", log -> log.space.getTrimBytes())
+            .json("poolBytes", log -> log.withPool().map(LogSpace::getPoolBytes))
+            .json("poolUsedBytes", log -> log.withPool().map(LogSpace::getPoolUsedBytes))
+            .column("LOG SIZE", log -> TextFormatting.size(log.space.getLogBytes()))
+            .column("LOG FREE", log -> TextFormatting.size(log.space.getFreeBytes()))
+            .column("LOG LIMIT", log -> TextFormatting.size(log.space.getLimitBytes()), ColumnLayout.PLAIN.leftOut(1))
+            .column("TRIMMED FROM", log -> TextFormatting.size(log.space.getTrimBytes()), ColumnLayout.PLAIN.leftOut(2))
+            .column(
+                    "RESERVE POOL USED",
+                    log -> log.withPool()
+                            .map(pool -> TextFormatting.size(pool.getPoolUsedBytes()) + " of "
+                                    + TextFormatting.size(pool.getPoolBytes())),
+                    ColumnLayout.SPARSE.leftOut(3));
+
+    /** Returns the logs that the rows of a topic listing report, sorted by broker group. */
+    public static List<LogUsage> of(List<ListTopics.Row> rows) {
+        Map<String, LogUsage> byGroup = new TreeMap<>();
+        rows.forEach(row -> row.topic()
+                .log()
+                .ifPresent(space -> byGroup.putIfAbsent(row.brokerGroup(), new LogUsage(row.brokerGroup(), space))));
+        return List.copyOf(byGroup.values());
+    }
+
+    private Optional<LogSpace> withPool() {
+        return Optional.of(space).filter(log -> log.getPoolBytes() > 0);
+    }
+}

@@ -1,0 +1,98 @@
+package io.argosy.admin.query;
+
+import io.argosy.admin.format.OutputFields;
+import io.argosy.admin.format.TextFormatting;
+import io.argosy.proto.v1.TopicSpace;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/**
+ * The space that a topic takes in one or several broker groups.
+ *
+ * @param space empty if it is unknown, because the broker group has no leader or is below feature level 16
+ */
+public record TopicUsage(Optional<TopicSpace> space) {
+
+    private static final String UNKNOWN = "unknown";
+
+    /** The JSON fields, each of which is omitted if its value is unknown. */
+    public static final OutputFields<TopicUsage> JSON = new OutputFields<TopicUsage>()
+            .json("storedBytes", TopicUsage::storedBytes)
+            .json("unreadBytes", TopicUsage::unreadBytes)
+            .json("bytesAreLowerBounds", usage -> usage.space.map(TopicSpace::getLowerBound))
+            .json("savedBytes", usage -> usage.space.map(TopicSpace::getSavedBytes))
+            .json("shareBytes", TopicUsage::shareBytes)
+            .json("protected", TopicUsage::isProtected);
+
+    /**
+     * Adds up a topic's figures from its broker groups. If some are unknown, the sizes are lower bounds. The topic is
+     * protected only if it is protected in all of them.
+     */
+    public static TopicUsage sum(List<TopicUsage> parts) {
+        List<TopicSpace> known =
+                parts.stream().flatMap(part -> part.space.stream()).toList();
+        if (known.isEmpty()) {
+            return new TopicUsage(Optional.empty());
+        }
+        TopicSpace.Builder sum = TopicSpace.newBuilder()
+                .setStoredBytes(sum(known, TopicSpace::getStoredBytes))
+                .setUnreadBytes(sum(known, TopicSpace::getUnreadBytes))
+                .setSavedBytes(sum(known, TopicSpace::getSavedBytes))
+                .setLowerBound(known.size() < parts.size() || known.stream().anyMatch(TopicSpace::getLowerBound));
+        if (parts.stream().allMatch(part -> part.shareBytes().isPresent())) {
+            sum.setShareBytes(sum(known, TopicSpace::getShareBytes));
+        }
+        if (parts.stream().anyMatch(part -> !part.isProtected().orElse(true))) {
+            sum.setIsProtected(false);
+        } else if (parts.stream().allMatch(part -> part.isProtected().isPresent())) {
+            sum.setIsProtected(true);
+        }
+        return new TopicUsage(Optional.of(sum.build()));
+    }
+
+    private static long sum(List<TopicSpace> parts, ToLongFunction<TopicSpace> bytes) {
+        return parts.stream().mapToLong(bytes).sum();
+    }
+
+    public Optional<Long> storedBytes() {
+        return space.map(TopicSpace::getStoredBytes);
+    }
+
+    public Optional<Long> unreadBytes() {
+        return space.map(TopicSpace::getUnreadBytes);
+    }
+
+    private Optional<Long> shareBytes() {
+        return space.filter(TopicSpace::hasShareBytes).map(TopicSpace::getShareBytes);
+    }
+
+    private Optional<Boolean> isProtected() {
+        return space.filter(TopicSpace::hasIsProtected).map(TopicSpace::getIsProtected);
+    }
+
+    String storedText() {
+        return boundText(TopicSpace::getStoredBytes);
+    }
+
+    String unreadText() {
+        return boundText(TopicSpace::getUnreadBytes);
+    }
+
+    String savedText() {
+        return space.map(known -> TextFormatting.size(known.getSavedBytes())).orElse(UNKNOWN);
+    }
+
+    String shareText() {
+        return shareBytes().map(TextFormatting::size).orElse(UNKNOWN);
+    }
+
+    String protectedText() {
+        return isProtected().map(yes -> yes ? "yes" : "no").orElse(UNKNOWN);
+    }
+
+    private String boundText(ToLongFunction<TopicSpace> bytes) {
+        return space.map(known -> (known.getLowerBound() ? ">=" : "") + TextFormatting.size(bytes.applyAsLong(known)))
+                .orElse(UNKNOWN);
+    }
+}

@@ -1,0 +1,70 @@
+package io.argosy.admin.query;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.query.ListTopics.Row;
+import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicSpace;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class ListTopicsTest {
+
+    private static Row row(String brokerGroup, TopicFigures figures) {
+        TopicInfo settings = TopicInfo.newBuilder().setName("orders").build();
+        return new Row(new ListedTopic(settings, Optional.of(figures)), brokerGroup);
+    }
+
+    private static Row row(String brokerGroup, long storedBytes, long unreadBytes, boolean isProtected) {
+        TopicSpace.Builder space = TopicSpace.newBuilder()
+                .setStoredBytes(storedBytes)
+                .setUnreadBytes(unreadBytes)
+                .setIsProtected(isProtected);
+        return row(brokerGroup, TopicFigures.newBuilder().setSpace(space).build());
+    }
+
+    private static Row rowOfOlderBroker() {
+        return row("old", TopicFigures.newBuilder().setMessages(7).build());
+    }
+
+    private static String table(List<Row> rows) {
+        return new ListResult<>("Topic", ListTopics.withSums(rows), ListTopics.FIELDS).table(Integer.MAX_VALUE);
+    }
+
+    @Test
+    void theSizesOfAnOlderBrokerAreUnknownAndNotZero() {
+        assertThat(table(List.of(rowOfOlderBroker()))).containsPattern("orders +7 +0 +unknown +unknown +unknown");
+        assertThat(ListTopics.FIELDS.json(rowOfOlderBroker()).fieldNames())
+                .toIterable()
+                .contains("messages")
+                .doesNotContain("storedBytes", "unreadBytes", "totalStoredBytes", "protected", "logFreeBytes");
+    }
+
+    @Test
+    void theSizesOfATopicAreSummedOverItsBrokerGroups() {
+        List<Row> rows = ListTopics.withSums(List.of(row("g1", 1024, 100, true), row("g2", 2048, 200, false)));
+
+        JsonNode first = ListTopics.FIELDS.json(rows.get(0));
+
+        assertThat(first.get("storedBytes").asLong()).isEqualTo(1024);
+        assertThat(first.get("totalStoredBytes").asLong()).isEqualTo(3072);
+        assertThat(first.get("totalUnreadBytes").asLong()).isEqualTo(300);
+        assertThat(rows.get(0).total().protectedText()).isEqualTo("no");
+        assertThat(table(rows)).containsPattern("1.0KiB +100B +yes .* 3.0KiB +300B");
+        assertThat(table(List.of(row("g1", 1024, 100, true)))).doesNotContain("TOTAL");
+    }
+
+    @Test
+    void aSumWithAnUnknownPartIsALowerBound() {
+        TopicUsage total = ListTopics.withSums(List.of(row("g1", 1024, 100, true), rowOfOlderBroker()))
+                .get(1)
+                .total();
+
+        assertThat(total.storedText()).isEqualTo(">=1.0KiB");
+        assertThat(total.protectedText()).isEqualTo("unknown");
+    }
+}
