@@ -31,7 +31,7 @@ final class BackupBenchmark {
 
     private static final double WARM_UP_SECONDS = 75;
     private static final double LEAD_IN_SECONDS = 2;
-    private static final double ROUND_SECONDS = 6;
+    private static final double ROUND_SECONDS = 12;
     private static final double SAMPLE_SECONDS = 0.2;
 
     /**
@@ -65,7 +65,11 @@ final class BackupBenchmark {
         this.scale = scale;
     }
 
-    private record LatencyRound(double p99Millis, double leaderCores, double megabytesPerSecond) {}
+    private record LatencyRound(Histogram nanos, double leaderCores, double megabytesPerSecond) {
+        double p99Millis() {
+            return nanos.getValueAtPercentile(99) / 1e6;
+        }
+    }
 
     /**
      * Measures send latency with and without the backup, in alternating rounds. Also measures the recovery point, which
@@ -100,10 +104,21 @@ final class BackupBenchmark {
         MedianAndRange p99With = summarize("send p99 with backup, ms", with, LatencyRound::p99Millis);
         MedianAndRange p99Without = summarize("send p99 without backup, ms", without, LatencyRound::p99Millis);
         print("change of the median p99: %+.0f %%", 100 * (p99With.median() / p99Without.median() - 1));
+        double pooledWith = pooledP99Millis(with);
+        double pooledWithout = pooledP99Millis(without);
+        print(
+                "p99 of the sends of all rounds: %.1f ms with backup, %.1f ms without (%+.0f %%)",
+                pooledWith, pooledWithout, 100 * (pooledWith / pooledWithout - 1));
         ToDoubleFunction<LatencyRound> cost = round -> 1000 * round.leaderCores / round.megabytesPerSecond;
         summarize("leader CPU seconds per GB with backup", with, cost);
         summarize("leader CPU seconds per GB without backup", without, cost);
         printRecoveryPoint(lagMillis);
+    }
+
+    private static double pooledP99Millis(List<LatencyRound> rounds) {
+        Histogram nanos = new Histogram(3);
+        rounds.forEach(round -> nanos.add(round.nanos));
+        return nanos.getValueAtPercentile(99) / 1e6;
     }
 
     private static void printRecoveryPoint(Histogram lagMillis) {
@@ -130,18 +145,19 @@ final class BackupBenchmark {
         Histogram nanos = load.takeLatencies();
         IntervalMeasurements used = interval.end(load.acknowledged() - before, 0);
         LatencyRound round = new LatencyRound(
-                nanos.getValueAtPercentile(99) / 1e6,
+                nanos,
                 used.servers().getOrDefault(cluster.leaderName(), 0.0) / used.seconds(),
                 used.rate() * BackupBenchmarkLoad.BODY_BYTES / 1e6);
         print(
-                "%-20s p50 %5.1f ms, p99 %6.1f ms, %.1f MB/s, cores: leader %.2f, all %.2f, other load %.0f %%",
+                "%-20s p50 %5.1f ms, p99 %6.1f ms, %.1f MB/s, cores: leader %.2f, all %.2f, other load %.0f %% (steal %.0f %%)",
                 name,
                 nanos.getValueAtPercentile(50) / 1e6,
-                round.p99Millis,
+                round.p99Millis(),
                 round.megabytesPerSecond,
                 round.leaderCores,
                 (used.serversTotal() + used.client()) / used.seconds(),
-                100 * used.othersShare());
+                100 * used.othersShare(),
+                100 * used.stolen() / (used.seconds() * used.processors()));
         return round;
     }
 

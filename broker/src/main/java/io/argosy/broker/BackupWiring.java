@@ -16,6 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +30,9 @@ final class BackupWiring implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(BackupWiring.class);
 
     private static final long STOP_SECONDS = 5;
+
+    /** The pauses stretch the upload of a full chunk to about 0.1 s. */
+    private static final long UPLOAD_PAUSE_NANOS = 1_500_000;
 
     final BackupEnvironment environment;
 
@@ -67,6 +71,7 @@ final class BackupWiring implements AutoCloseable {
                 machine::snapshot,
                 dataFolder.resolve("backup-checkpoints"),
                 threads,
+                () -> LockSupport.parkNanos(UPLOAD_PAUSE_NANOS),
                 recoveryEpoch,
                 UUID::randomUUID);
         Archiver.deleteLeftovers(environment);

@@ -68,6 +68,17 @@ public final class JournalHead {
         return catalog.gaps();
     }
 
+    /**
+     * Returns the gaps that end a restorable period. A gap before the oldest checkpoint does not: it arises when
+     * retention deletes old entries during the first upload.
+     */
+    public List<Gap> interruptions() {
+        return gaps().stream()
+                .filter(gap -> checkpoints().stream()
+                        .anyMatch(checkpoint -> checkpoint.index() <= gap.last().index()))
+                .toList();
+    }
+
     /** Returns the retained checkpoints, oldest first. Each is restorable. */
     public List<Checkpoint> checkpoints() {
         return catalog.checkpoints();

@@ -63,13 +63,22 @@ public final class JournalWriter {
      * @param writerTerm the Raft term of the caller, which appears in the object's key
      */
     public ChunkRef upload(ChunkBuilder builder, long writerTerm) throws IOException {
+        return upload(builder, writerTerm, () -> {});
+    }
+
+    /**
+     * Uploads a chunk like {@link #upload(ChunkBuilder, long)}, but spreads the CPU work over time.
+     *
+     * @param pause runs after each 256 KiB that were hashed or written, and may block
+     */
+    public ChunkRef upload(ChunkBuilder builder, long writerTerm, Runnable pause) throws IOException {
         if (builder.isEmpty()) {
             throw new IllegalArgumentException("a chunk needs at least one entry");
         }
         Chunk chunk = builder.build();
         String prefix = layout.chunkPrefix(
                 builder.previous().index() + 1, builder.last().index(), writerTerm);
-        return new ChunkRef(store.put(prefix, chunk.encode()), builder.previous(), builder.last());
+        return new ChunkRef(store.putPaced(prefix, chunk.encode(), pause), builder.previous(), builder.last());
     }
 
     /**

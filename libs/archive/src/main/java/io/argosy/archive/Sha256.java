@@ -13,10 +13,14 @@ public record Sha256(String hex) {
     static final Sha256 ZERO = fromBytes(new byte[BYTES]);
 
     static Sha256 of(List<ByteBuffer> parts) {
+        MessageDigest digest = newDigest();
+        parts.forEach(part -> digest.update(part.duplicate()));
+        return fromBytes(digest.digest());
+    }
+
+    static MessageDigest newDigest() {
         try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            parts.forEach(part -> digest.update(part.duplicate()));
-            return fromBytes(digest.digest());
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("this JVM lacks SHA-256", e);
         }

@@ -35,18 +35,28 @@ final class VerifiedStore {
      * An object that already has this key comes from an earlier attempt, and is read back to check it.
      */
     ObjectRef put(String keyPrefix, List<ByteBuffer> content, Sha256 hash) throws IOException {
+        return put(keyPrefix, content, hash, () -> {});
+    }
+
+    ObjectRef put(String keyPrefix, List<ByteBuffer> content) throws IOException {
+        return put(keyPrefix, content, Sha256.of(content));
+    }
+
+    /** @param pause runs between short steps of hashing, encrypting and writing the content */
+    ObjectRef putPaced(String keyPrefix, List<ByteBuffer> content, Runnable pause) throws IOException {
+        return put(keyPrefix, content, UploadPacer.hash(content, pause), pause);
+    }
+
+    private ObjectRef put(String keyPrefix, List<ByteBuffer> content, Sha256 hash, Runnable pause) throws IOException {
         int contentBytes = content.stream().mapToInt(ByteBuffer::remaining).sum();
         ObjectRef ref = new ObjectRef(keyPrefix + fingerprint(hash), contentBytes, hash);
-        if (!store.create(ref.key(), Envelope.wrap(ref.key(), content, hash, keys.newest()))) {
+        ObjectContent stored = Envelope.wrap(ref.key(), content, hash, keys.newest());
+        if (!store.create(ref.key(), UploadPacer.pace(stored, pause))) {
             if (find(ref.key()).isEmpty()) {
                 throw new IOException("the object " + ref.key() + " was deleted while it was being uploaded");
             }
         }
         return ref;
-    }
-
-    ObjectRef put(String keyPrefix, List<ByteBuffer> content) throws IOException {
-        return put(keyPrefix, content, Sha256.of(content));
     }
 
     /**

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
  *
  * @param checkpointDirectory a local directory for checkpoints during their upload; the backup may delete its contents
  * @param io runs tasks that block on the store or the disk; it needs {@link #IO_THREADS} threads for full speed
+ * @param pause blocks an I/O thread for a moment, to leave the CPU to the threads that serve clients
  * @param recoveryEpoch the number of forced recoveries of the broker group
  * @param ids supplies random IDs
  */
@@ -22,6 +23,7 @@ public record BackupEnvironment(
         Snapshotter snapshots,
         Path checkpointDirectory,
         Executor io,
+        Runnable pause,
         LongSupplier recoveryEpoch,
         Supplier<UUID> ids) {
 

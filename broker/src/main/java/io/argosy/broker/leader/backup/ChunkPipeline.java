@@ -20,6 +20,9 @@ import java.util.stream.Stream;
  * Copies applied Raft log entries to the backup. It reads them sequentially into chunks, each of which becomes one
  * object, and uploads the chunks in parallel. {@link ArchiveSession} then commits the chunks in log order. At most
  * {@link #UPLOADS_MAX} chunks are in memory; later entries wait in the log.
+ *
+ * <p>While the backup is current, an upload pauses after each short step, so that it does not delay sends. A backlog is
+ * uploaded at full speed (docs/adr/0058).
  */
 final class ChunkPipeline {
 
@@ -114,19 +117,21 @@ final class ChunkPipeline {
     /**
      * Starts pending uploads, and reads the next chunk from the log if one is due.
      *
-     * @param urgent whether to upload new entries without waiting for {@code backup.interval}
+     * @param urgent whether to upload new entries without waiting for {@code backup.interval}, and without pauses
      */
     void advance(boolean urgent) {
+        AppliedEnd end = context.applied();
+        boolean hasBacklog = end.bytes() - readBytes >= CHUNK_BYTES;
+        Runnable pause = urgent || hasBacklog ? () -> {} : context.environment.pause();
         for (Chunk chunk : chunks) {
             if (chunk.entries.isPresent() && chunk.upload.isReady()) {
                 ChunkBuilder entries = chunk.entries.get();
-                chunk.upload.run("upload log entries", () -> writer.upload(entries, context.term), stored -> {
+                chunk.upload.run("upload log entries", () -> writer.upload(entries, context.term, pause), stored -> {
                     chunk.entries = Optional.empty();
                     chunk.stored = Optional.of(stored);
                 });
             }
         }
-        AppliedEnd end = context.applied();
         if (end.index() <= lastRead.index()) {
             return;
         }
@@ -135,7 +140,7 @@ final class ChunkPipeline {
         }
         boolean due = urgent
                 || catchingUp
-                || end.bytes() - readBytes >= CHUNK_BYTES
+                || hasBacklog
                 || context.hasPassed(lastReadNanos, context.environment.config().interval());
         boolean hasRoom = chunks.size() < UNCOMMITTED_MAX
                 && chunks.stream().filter(chunk -> chunk.entries.isPresent()).count() < UPLOADS_MAX;

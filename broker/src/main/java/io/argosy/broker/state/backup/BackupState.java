@@ -14,6 +14,8 @@ import java.util.UUID;
  *
  * @param window how far back the backup must be restorable
  * @param sinceMillis when backup was enabled, disabled or reset, or the broker group was restored; 0 if never
+ * @param startIndex the last log entry that retention may delete without causing a gap, even if the current timeline
+ *     lacks it. It was written before the backup was enabled, or was backed up before a reset.
  * @param timeline the timeline that the leader writes; empty until the leader has begun one
  * @param parent the timeline before the current one, if there was one
  * @param gaps the most recent gaps, oldest first
@@ -23,6 +25,7 @@ public record BackupState(
         Mode mode,
         Duration window,
         long sinceMillis,
+        long startIndex,
         Optional<BackupTimeline> timeline,
         Optional<Fork> parent,
         BackupProgress progress,
@@ -32,7 +35,7 @@ public record BackupState(
     public static final Duration WINDOW_DEFAULT = Duration.ofDays(7);
 
     static final BackupState INITIAL = new BackupState(
-            Mode.OFF, WINDOW_DEFAULT, 0, Optional.empty(), Optional.empty(), BackupProgress.NONE, List.of(), 0);
+            Mode.OFF, WINDOW_DEFAULT, 0, 0, Optional.empty(), Optional.empty(), BackupProgress.NONE, List.of(), 0);
 
     public BackupState {
         gaps = List.copyOf(gaps);
@@ -109,28 +112,32 @@ public record BackupState(
     }
 
     BackupState withMode(Mode next) {
-        return new BackupState(next, window, sinceMillis, timeline, parent, progress, gaps, gapsTotal);
+        return new BackupState(next, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal);
     }
 
     BackupState withWindow(Duration next) {
-        return new BackupState(mode, next, sinceMillis, timeline, parent, progress, gaps, gapsTotal);
+        return new BackupState(mode, next, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal);
+    }
+
+    BackupState withStartIndex(long next) {
+        return new BackupState(mode, window, sinceMillis, next, timeline, parent, progress, gaps, gapsTotal);
     }
 
     BackupState withProgress(BackupProgress next) {
-        return new BackupState(mode, window, sinceMillis, timeline, parent, next, gaps, gapsTotal);
+        return new BackupState(mode, window, sinceMillis, startIndex, timeline, parent, next, gaps, gapsTotal);
     }
 
     BackupState withGaps(List<Gap> next, long total) {
-        return new BackupState(mode, window, sinceMillis, timeline, parent, progress, next, total);
+        return new BackupState(mode, window, sinceMillis, startIndex, timeline, parent, progress, next, total);
     }
 
     /** Returns a copy with the given backup timeline, and with the backup progress reset. */
     BackupState withTimeline(Optional<BackupTimeline> next, Optional<Fork> from, long nowMillis) {
-        return new BackupState(mode, window, nowMillis, next, from, BackupProgress.NONE, gaps, gapsTotal);
+        return new BackupState(mode, window, nowMillis, startIndex, next, from, BackupProgress.NONE, gaps, gapsTotal);
     }
 
     byte[] encode() {
-        int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size();
+        int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size() + 8;
         ByteBuffer out = ByteBuffer.allocate(
                 bytes + (timeline.isPresent() ? BackupTimeline.BYTES : 0) + (parent.isPresent() ? 25 : 0));
         out.put(mode.code).putLong(window.toMillis()).putLong(sinceMillis);
@@ -145,7 +152,7 @@ public record BackupState(
                 .putLong(gap.fromMillis)
                 .putLong(gap.deletedMillis)
                 .putLong(gap.untilMillis));
-        return out.array();
+        return out.putLong(startIndex).array();
     }
 
     private static byte flag(boolean set) {
@@ -167,6 +174,7 @@ public record BackupState(
         for (int left = in.getShort(); left > 0; left--) {
             gaps.add(new Gap(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong()));
         }
-        return new BackupState(mode, window, sinceMillis, timeline, parent, progress, gaps, gapsTotal);
+        long startIndex = in.hasRemaining() ? in.getLong() : 0;
+        return new BackupState(mode, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal);
     }
 }

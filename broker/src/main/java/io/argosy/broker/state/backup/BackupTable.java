@@ -70,7 +70,7 @@ public final class BackupTable implements CommandApplier {
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Command.Kind kind = Command.kindOf(payload);
         if (kind == Command.Kind.CONFIGURE_BACKUP) {
-            state = configure(ConfigureBackup.decode(payload), entryTimeMillis);
+            state = configure(ConfigureBackup.decode(payload), entry.index(), entryTimeMillis);
         } else if (kind == Command.Kind.BACKUP_TIMELINE) {
             state = begin(BeginBackupTimeline.decode(payload), entryTimeMillis);
         } else {
@@ -79,19 +79,31 @@ public final class BackupTable implements CommandApplier {
         return state;
     }
 
-    private BackupState configure(ConfigureBackup command, long nowMillis) {
+    private BackupState configure(ConfigureBackup command, long index, long nowMillis) {
         Mode mode = state.mode();
         BackupState altered = command.window().isZero() ? state : state.withWindow(command.window());
         return switch (command.action()) {
-            case ENABLE ->
-                mode == Mode.OFF ? withoutTimeline(altered, nowMillis).withMode(Mode.ON) : altered;
+            case ENABLE -> mode == Mode.OFF ? startAfter(index, altered, nowMillis) : altered;
             case DISABLE -> mode == Mode.ON ? off(nowMillis) : state;
             case ALTER -> mode == Mode.OFF ? state : altered;
-            case RESET ->
-                mode == Mode.OFF ? state : withoutTimeline(state, nowMillis).withMode(Mode.ON);
+            case RESET -> mode == Mode.OFF ? state : startAfter(lastDeletableIndex(), state, nowMillis);
             case HAND_OVER -> mode == Mode.ON ? state.withMode(Mode.HANDING_OVER) : state;
             case CANCEL_HAND_OVER -> mode == Mode.HANDING_OVER ? state.withMode(Mode.ON) : state;
         };
+    }
+
+    /** Returns the state of a backup that needs a new timeline, and must not miss any log entry after the index. */
+    private static BackupState startAfter(long index, BackupState from, long nowMillis) {
+        return withoutTimeline(from, nowMillis).withMode(Mode.ON).withStartIndex(index);
+    }
+
+    /**
+     * Returns the last log entry that retention can delete without causing a gap. All checkpoints of a timeline are
+     * taken after the start index. If the timeline misses an entry up to that index, it therefore has no checkpoint yet,
+     * and only becomes restorable later.
+     */
+    private long lastDeletableIndex() {
+        return Math.max(state.startIndex(), state.progress().archivedIndex());
     }
 
     private BackupState off(long nowMillis) {
@@ -156,7 +168,7 @@ public final class BackupTable implements CommandApplier {
      * the same gap until the backup is restorable again. Runs while the TRIM_LOG command is applied.
      */
     public void trimmed(long previousIndex, long upToIndex, long entryTimeMillis) {
-        long firstIndex = Math.max(previousIndex, state.progress().archivedIndex()) + 1;
+        long firstIndex = Math.max(previousIndex, lastDeletableIndex()) + 1;
         if (!state.mode().isArchiving() || upToIndex < firstIndex) {
             return;
         }

@@ -45,6 +45,9 @@ final class ArchivingReplica implements ScheduledTaskThread {
 
     boolean clockChecked = true;
 
+    /** How often an upload has paused. */
+    int pauses;
+
     private final PriorityQueue<Task> tasks =
             new PriorityQueue<>(Comparator.comparingLong(Task::atMillis).thenComparingLong(Task::order));
     private final List<Runnable> leadershipListeners = new ArrayList<>();
@@ -71,6 +74,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
                         execute(task);
                     }
                 },
+                () -> pauses++,
                 () -> recoveryEpoch,
                 UUID::randomUUID);
         LeadershipView leading = new LeadershipView() {

@@ -34,7 +34,7 @@ public final class BackupChecker {
         require(false, Rule.BACKUP_PREFIX, "the journal cannot be read: " + why);
     }
 
-    /** The log is at the hard threshold, or a timeline has just been requested, so a trim may pass the backup. */
+    /** The log is at the hard threshold, so a trim may pass the backup. */
     public void gapIsAllowed(long nowMillis) {
         gapAllowedUntilMillis = nowMillis + TRIM_MILLIS;
     }
@@ -50,7 +50,7 @@ public final class BackupChecker {
         reported.set((int) firstIndex, (int) lastIndex + 1);
     }
 
-    /** Retention has deleted these entries since backup was enabled. */
+    /** Retention has deleted these entries, which were written after backup was enabled. */
     public void areDeleted(long firstIndex, long lastIndex) {
         for (int index = (int) firstIndex; index <= lastIndex; index++) {
             require(

@@ -87,7 +87,7 @@ public enum Rule {
     BACKUP_NO_WAIT("concepts/guarantees.md#backup", "Sends never wait for the backup store."),
     BACKUP_GAP(
             "concepts/guarantees.md#backup",
-            "An entry that is deleted before it is in the backup is reported as a gap."),
+            "An entry that is written while backup is on, and deleted before it is in the backup, is reported as a gap."),
     BACKUP_RESUMES(
             "concepts/guarantees.md#backup",
             "After a failure or a gap, the backup catches up and becomes restorable again."),

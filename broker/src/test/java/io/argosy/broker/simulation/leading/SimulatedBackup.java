@@ -71,7 +71,7 @@ final class SimulatedBackup implements AutoCloseable {
     private final Map<UUID, List<RestorablePeriod>> periods = new HashMap<>();
     private Optional<BackupEnvironment> anyEnvironment = Optional.empty();
     private boolean enabled;
-    private long trimIndexAtStart = -1;
+    private long appliedIndexAtStart = -1;
     private long downUntilNanos;
 
     /** One of so many requests has a fault; 0 for none. */
@@ -97,6 +97,7 @@ final class SimulatedBackup implements AutoCloseable {
                 task -> life.run(
                         random.nextLong(faultOdds > 0 && random.nextInt(30) == 0 ? 3_000 : 30) * VirtualTime.MILLI,
                         task),
+                () -> {},
                 () -> 0,
                 () -> new UUID(random.nextLong(), random.nextLong()));
         anyEnvironment = Optional.of(environment);
@@ -137,12 +138,7 @@ final class SimulatedBackup implements AutoCloseable {
 
     private void configure(Action action) {
         world.judge().note("an operator changes the backup: " + action);
-        world.operate(
-                now -> {
-                    checker().gapIsAllowed(world.time().millis());
-                    return new ConfigureBackup(now, action, WINDOW);
-                },
-                index -> checker().gapIsAllowed(world.time().millis()));
+        world.operate(now -> new ConfigureBackup(now, action, WINDOW), index -> {});
     }
 
     void takeStoreDown(long nanos) {
@@ -233,14 +229,14 @@ final class SimulatedBackup implements AutoCloseable {
         BackupState state = leader.state().backup().current();
         long trimIndex = leader.state().queues().trimIndex();
         if (state.mode().isArchiving()) {
-            trimIndexAtStart = trimIndexAtStart < 0 ? trimIndex : trimIndexAtStart;
+            appliedIndexAtStart = appliedIndexAtStart < 0 ? leader.log().appliedIndex() : appliedIndexAtStart;
             state.gaps()
                     .forEach(gap -> checker()
                             .gapIsReported(
                                     gap.firstIndex(),
                                     gap.lastIndex(),
                                     world.time().millis()));
-            checker().areDeleted(trimIndexAtStart + 1, trimIndex);
+            checker().areDeleted(appliedIndexAtStart + 1, trimIndex);
         }
     }
 

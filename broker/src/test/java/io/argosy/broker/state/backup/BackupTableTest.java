@@ -18,6 +18,7 @@ import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -65,6 +66,38 @@ final class BackupTableTest {
         progress(1, 1, 50, 0);
 
         assertThat(apply(new TrimLog(2, 50)).gaps()).isEmpty();
+    }
+
+    @Test
+    void trimOfEntriesFromBeforeTheBackupWasEnabledIsNoGap() {
+        while (index < 29) {
+            apply(new TrimLog(1, 0));
+        }
+        enable();
+
+        assertThat(apply(new TrimLog(2, 30)).gapsTotal()).isZero();
+        assertThat(apply(new TrimLog(3, 40)).gaps()).containsExactly(new Gap(31, 40, 1, 3, 0));
+    }
+
+    @Test
+    void afterAResetOnlyEntriesThatNoTimelineHasAreAGap() {
+        enable();
+        progress(1, 1, 50, 40);
+        configure(Action.RESET);
+        apply(new BeginBackupTimeline(1, SECOND, 0));
+        configure(Action.RESET);
+
+        assertThat(apply(new TrimLog(2, 50)).gapsTotal()).isZero();
+        assertThat(apply(new TrimLog(3, 60)).gaps()).containsExactly(new Gap(51, 60, 1, 3, 0));
+    }
+
+    @Test
+    void stateWithoutAStartIndexIsReadable() {
+        enable();
+        byte[] stored = state.backup().current().encode();
+
+        assertThat(BackupState.decode(Arrays.copyOf(stored, stored.length - Long.BYTES)))
+                .isEqualTo(state.backup().current().withStartIndex(0));
     }
 
     @Test

@@ -97,7 +97,7 @@ record VerifiedBackup(
                     .put("to", period.to().time().toString());
         }
         ArrayNode gaps = json.putArray("gaps");
-        for (Gap gap : head.gaps()) {
+        for (Gap gap : head.interruptions()) {
             gaps.addObject()
                     .put("from", gap.last().time().toString())
                     .put("to", gap.resumeAfter().time().toString());
@@ -115,7 +115,7 @@ record VerifiedBackup(
     private List<String> findings() {
         List<String> lines = new ArrayList<>();
         report.timelines().stream()
-                .flatMap(timeline -> timeline.head().gaps().stream())
+                .flatMap(timeline -> timeline.head().interruptions().stream())
                 .distinct()
                 .forEach(gap -> lines.add("the backup has a gap from "
                         + gap.last().time() + " to " + gap.resumeAfter().time()));

@@ -1,0 +1,109 @@
+package io.argosy.broker.leader.backup;
+
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.archive.Archive;
+import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.InMemoryStore;
+import io.argosy.archive.JournalHead;
+import io.argosy.broker.state.command.ConfigureBackup.Action;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.proto.v1.BackupInfo.State;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The backup of a broker group whose log is full or grows quickly. */
+final class BusyLogBackupTest {
+
+    private static final Duration SETTLE = ofSeconds(12);
+    private static final int ENTRY_BYTES = 50_000;
+
+    private final InMemoryStore store = new InMemoryStore();
+    private ArchivingReplica replica;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        replica = new ArchivingReplica(store, BackupConfig.DEFAULT, directory, List.of(), 0);
+    }
+
+    private long write(int bytes) {
+        for (int written = 0; written < bytes; written += ENTRY_BYTES) {
+            replica.commit(replica.change(ENTRY_BYTES));
+        }
+        return replica.raft.status().appliedIndex();
+    }
+
+    private void enable() {
+        replica.configure(Action.ENABLE, ofDays(2));
+        replica.run(SETTLE);
+    }
+
+    @Test
+    void becomesRestorableWithoutAGapIfRetentionOvertakesTheFirstUpload() throws IOException {
+        long oldIndex = write(1);
+        // The oldest entries stay unreadable until retention has deleted them.
+        replica.raft.loseUpTo(oldIndex);
+        enable();
+        replica.commit(new TrimLog(replica.millis(), oldIndex));
+        replica.raft.loseUpTo(0);
+
+        long newIndex = write(1);
+        replica.run(SETTLE.multipliedBy(2));
+
+        JournalHead head = new Archive(store, ArchiveKeys.NONE, "g1")
+                .currentTimeline()
+                .orElseThrow()
+                .head();
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
+        assertThat(replica.status().getGapsList()).isEmpty();
+        assertThat(head.gaps()).hasSize(1);
+        assertThat(head.interruptions()).isEmpty();
+        assertThat(head.periods())
+                .singleElement()
+                .satisfies(period -> assertThat(period.to().index()).isGreaterThanOrEqualTo(newIndex));
+    }
+
+    @Test
+    void uploadPausesWhileTheBackupIsCurrent() {
+        enable();
+
+        long index = write(1_000_000);
+        replica.run(SETTLE);
+
+        assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
+        assertThat(replica.pauses)
+                .as("three while hashing, three while writing")
+                .isEqualTo(6);
+    }
+
+    @Test
+    void onlyTheLastChunkOfABacklogIsUploadedWithPauses() {
+        enable();
+
+        // Two full chunks, and a rest that is too small for a pause.
+        long index = write(16_900_000);
+        replica.run(SETTLE);
+
+        assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
+        assertThat(replica.pauses).as("the pauses of the second chunk").isEqualTo(64);
+    }
+
+    @Test
+    void handOverIsUploadedWithoutPauses() {
+        enable();
+
+        write(1_000_000);
+        replica.configure(Action.HAND_OVER, Duration.ZERO);
+        replica.run(SETTLE);
+
+        assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
+        assertThat(replica.pauses).isZero();
+    }
+}

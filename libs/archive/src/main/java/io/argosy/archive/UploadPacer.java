@@ -1,0 +1,73 @@
+package io.argosy.archive;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.List;
+
+/**
+ * Splits the CPU work of an upload into short steps, with a pause between them. Hashing, encrypting and writing a full
+ * chunk in one go occupies a core for 10 ms or more, during which a broker with few cores answers sends late.
+ */
+final class UploadPacer {
+
+    /** The bytes that are processed between two pauses, which takes less than half a millisecond. */
+    static final int STEP_BYTES = 256 << 10;
+
+    private final Runnable pause;
+    private int stepBytes;
+
+    private UploadPacer(Runnable pause) {
+        this.pause = pause;
+    }
+
+    /** Returns the same hash as {@link Sha256#of}. */
+    static Sha256 hash(List<ByteBuffer> parts, Runnable pause) {
+        UploadPacer pacer = new UploadPacer(pause);
+        MessageDigest digest = Sha256.newDigest();
+        for (ByteBuffer part : parts) {
+            for (int position = part.position(); position < part.limit(); ) {
+                int length = pacer.allow(part.limit() - position);
+                digest.update(part.slice(position, length));
+                pacer.stepBytes += length;
+                position += length;
+            }
+        }
+        return Sha256.fromBytes(digest.digest());
+    }
+
+    /** Returns the same content, in streams that pause on the reading thread. */
+    static ObjectContent pace(ObjectContent content, Runnable pause) {
+        return new ObjectContent(content.sizeBytes(), () -> new UploadPacer(pause).new PacedStream(content.open()));
+    }
+
+    /** Pauses if the current step is complete, and returns how many of the wanted bytes may be processed next. */
+    private int allow(int wantedBytes) {
+        if (stepBytes == STEP_BYTES) {
+            stepBytes = 0;
+            pause.run();
+        }
+        return Math.min(wantedBytes, STEP_BYTES - stepBytes);
+    }
+
+    private final class PacedStream extends InputStream {
+        private final InputStream source;
+
+        PacedStream(InputStream source) {
+            this.source = source;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return source.read();
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            int count = source.read(target, offset, allow(length));
+            stepBytes += Math.max(0, count);
+            return count;
+        }
+    }
+}
