@@ -137,16 +137,27 @@ final class BrokerListenerWiring {
                         "fetch-" + ground.self,
                         FetchConfig.DEFAULT));
         state.queues().onAdvance(fetching.listener());
-        metrics.total("argosy.fetch.bytes", "Bytes of entries sent on Fetch streams", fetching::sentBytes);
-        metrics.total("argosy.fetch.disk.bytes", "Those of them that came from the disk", fetching::diskBytes);
+        metrics.total(
+                "argosy.fetch.bytes",
+                "Bytes sent on Fetch streams, which Argosy pull consumers use",
+                fetching::sentBytes);
+        metrics.total(
+                "argosy.fetch.disk.bytes",
+                "Bytes sent on Fetch streams that had to be read from disk",
+                fetching::diskBytes);
         metrics.gauge("argosy.fetch.streams", "Open Fetch streams", fetching::openStreams);
         metrics.gauge(
-                "argosy.fetch.waiting.bytes", "Bytes of answers whose clients read slowly", fetching::unreadBytes);
+                "argosy.fetch.waiting.bytes",
+                "Bytes of Fetch responses that are waiting for slow clients",
+                fetching::unreadBytes);
         ProduceRelayConnections relays =
                 lifecycle.add("produce relays", new ProduceRelayConnections(directory::peer, ground.prover));
         bulk = new ProduceFetchService(
                 fetching, ground.self, this::replicas, relays, replica.clientLimits, metrics.produce());
-        metrics.gauge("argosy.produce.bytes", "Bytes of batches under way here", bulk::inFlightBytes);
+        metrics.gauge(
+                "argosy.produce.bytes",
+                "Bytes of batches from Argosy Java producers that are not acknowledged yet",
+                bulk::inFlightBytes);
         catchingUp = new StartupCatchUpTracker(
                 replica.node::status, leader -> admin.thenCompose(open -> open.committedAt(leader)), ground.nanoClock);
         plane = lifecycle.add(
