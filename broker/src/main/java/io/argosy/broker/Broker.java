@@ -186,7 +186,7 @@ public final class Broker implements AutoCloseable {
         metrics.gauge(
                 "argosy.topics.full",
                 "Topics that take no new messages, because they keep old ones for a group",
-                () -> layer.retention().gate().fullTopics().size());
+                () -> layer.gate().fullTopics().size());
     }
 
     /** Starts the periodic background tasks. */

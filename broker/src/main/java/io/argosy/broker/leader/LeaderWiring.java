@@ -45,6 +45,7 @@ import io.argosy.broker.leader.retention.DeletedResourcePurger;
 import io.argosy.broker.leader.retention.LogRetention;
 import io.argosy.broker.leader.retention.PreTrimCopier;
 import io.argosy.broker.leader.retention.ReserveAllocator;
+import io.argosy.broker.leader.retention.ReserveGate;
 import io.argosy.broker.leader.retention.RetentionConfig;
 import io.argosy.broker.leader.retention.SpaceReporter;
 import io.argosy.broker.leader.retention.TopicAtRisk;
@@ -72,6 +73,7 @@ import io.argosy.broker.state.message.DeliveredMessageEncoder;
 import io.argosy.broker.state.pending.PendingMessageReader;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftNode;
 import io.argosy.raft.ReplicaId;
 import io.argosy.server.listener.ByteBudget;
@@ -143,6 +145,7 @@ public final class LeaderWiring {
     private final PendingMessageReader bodies;
     private final ReserveAllocator reserves;
     private final LogRetention retention;
+    private final ReserveGate gate;
     private final Archiver archiver;
     private final FeatureLevelComponents upgrade;
     private final TransactionResolver transactionEnds;
@@ -171,7 +174,7 @@ public final class LeaderWiring {
         proposer = new CommandProposer(node, state.machine()::result, fence);
         leadership = new LeadershipTracker(dependencies.self);
         state.machine().onRoleChange(leadership::roleChanged);
-        state.machine().onApplied(leadership::applied);
+        state.machine().onApplied(this::applied);
         // Tell Raft to keep every entry that retention has not deleted, because message bodies are stored only in the
         // log.
         state.machine().readsFrom(() -> state.queues().trimIndex() + 1);
@@ -269,6 +272,8 @@ public final class LeaderWiring {
                 dependencies.retention,
                 clock);
         space = new SpaceReporter(node, dependencies.retention, backlogs, reserves, state.saved());
+        gate = new ReserveGate(
+                state, backlogs, retention.gate(), () -> leadership.view().self());
         archiver = lifecycle.add(
                 "backup",
                 new Archiver(
@@ -304,7 +309,7 @@ public final class LeaderWiring {
                 dependencies.topicDefaults.retention(),
                 dependencies.otherGroups,
                 () -> state.features().isOn(Feature.SPREAD),
-                retention.gate(),
+                gate,
                 clock);
         transactionEnds = new TransactionResolver(
                 dependencies.group, proposer, state.pending(), bodies, clock, dependencies.loops.workers());
@@ -321,12 +326,18 @@ public final class LeaderWiring {
         queueLocks = new QueueLockTable(uses, leadership, dependencies.timers, members.published());
         ensureTopic = new ProducerTopicCreator(topicResolver);
         deadLetters = new RemotingDeadLetterWriter(
-                uses, state.topics(), proposer, retention.gate(), dependencies.topicDefaults.retention(), clock);
+                uses, state.topics(), proposer, gate, dependencies.topicDefaults.retention(), clock);
         leadership.onChange(() -> {
             if (leadership.view().self()) {
                 clients.beganToLead();
             }
         });
+    }
+
+    /** Updates the gate first, so that a new leader knows which reserves are full before it serves sends. */
+    private void applied(List<LogEntry> entries) {
+        gate.applied(entries);
+        leadership.applied(entries);
     }
 
     /**
@@ -378,6 +389,7 @@ public final class LeaderWiring {
         upgrade.rise().check(featureLevel);
         groupExpiry.check();
         deletionsDue.check();
+        gate.check();
         reserves.refreshIfDue(leadership.view().self(), dependencies.nanoClock.getAsLong());
         if (leadership.view().self()) {
             offsetConsumers.record();
@@ -559,6 +571,11 @@ public final class LeaderWiring {
 
     public ReserveAllocator reserves() {
         return reserves;
+    }
+
+    /** Returns the gate that every send passes. */
+    public ReserveGate gate() {
+        return gate;
     }
 
     public LogRetention retention() {

@@ -12,10 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects sends for lack of space. As space runs out, it rejects them in this order:
+ * Rejects sends for lack of space in the log. As the log fills, it rejects them in this order:
  *
  * <ol>
- *   <li>to a topic that keeps unread messages, once they fill its reserve;
  *   <li>from the trim threshold, to a topic that keeps unread messages which block the trim;
  *   <li>from the hard threshold, while the trim is blocked and some topic has a reserve, to topics without a reserve;
  *   <li>from the reject threshold, to all topics.
@@ -83,7 +82,7 @@ public final class LogSpaceGate implements WriteGate {
                 .orElse(reason);
     }
 
-    /** Returns the topics that reject new messages because of their own unread messages. Only the leader knows them. */
+    /** Returns the topics whose unread messages block the trim. Only the leader knows them. */
     public List<WriteBlockedTopic> fullTopics() {
         return List.copyOf(blockers.values());
     }

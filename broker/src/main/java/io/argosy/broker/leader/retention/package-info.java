@@ -7,10 +7,10 @@
  * store. {@link PreTrimHook} then dead-letters the messages that consumers failed to process and that the trim would
  * delete. Unread messages of other topics are deleted, and {@link UnreadDeletionMonitor} reports these losses.
  *
- * <p>A topic can instead retain unread messages until its retention period ends. A trim by size then stops at those
- * messages, and the topic rejects sends while they block the trim ({@link WriteBlockedTopic}). All topics share one log, so
- * later messages of other topics cannot be deleted either. Once the log is full, sends to all topics are rejected until
- * the slow consumer group catches up or the retention period ends.
+ * <p>{@link ReserveAllocation} decides which topics are protected. A {@code refuse} topic rejects sends once its unread
+ * messages fill its reserve ({@link ReserveGate}). If the reserve pool has no room for them, a trim by size stops at those
+ * messages. All topics share one log, so later messages of other topics cannot be deleted either, and {@link LogSpaceGate}
+ * rejects sends to more and more topics until the slow consumer group catches up or the retention period ends.
  */
 @NullMarked
 package io.argosy.broker.leader.retention;

@@ -26,8 +26,7 @@ final class UnreadMessageReport {
                 .limit(ITEMS_MAX)
                 .forEach(loss -> response.addDeletedWithoutGroup(
                         DeletedUnread.newBuilder().setTopic(loss.topic().name()).setMessages(loss.messages())));
-        leading.retention()
-                .gate()
+        leading.gate()
                 .fullTopics()
                 .forEach(full -> response.addFullTopics(FullTopic.newBuilder()
                         .setTopic(full.topic().name())

@@ -2,15 +2,19 @@ package io.argosy.cli.users;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.OperatedCluster;
 import io.argosy.cli.Run;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
 import io.argosy.client.TopicOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -28,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReserveCommandsTest {
 
     private static final String SECRET = "the same for all users";
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private Path secret;
     private OperatedCluster cluster;
@@ -102,6 +108,31 @@ final class ReserveCommandsTest {
 
     @Test
     @Order(3)
+    void aFullReserveRejectsSendsAtOnceAlsoAtANewLeaderUntilTheMessagesAreRead() {
+        done("topic create ledger --queues 1 --when-full refuse --reserve 10KiB");
+        done("produce ledger --count 1 --size 10KiB");
+
+        done("raft transfer");
+
+        try (ArgosyClient client =
+                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+                Producer producer =
+                        client.producer().deliveryTimeout(Duration.ofSeconds(1)).build()) {
+            Message message = Message.of("ledger", new byte[1]);
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThatThrownBy(() -> producer.send(message))
+                            .hasMessageContainingAll("topic ledger rejects new messages", "reserve of 10KiB"));
+        }
+        assertThat(done("topic describe ledger -o json").out()).containsPattern("\"maxOffset\" ?: ?1\\b");
+        assertThat(cluster.run("cluster", "status").out()).contains("fill its reserve of 10KiB");
+
+        done("consume ledger --group books --count 1");
+
+        await().atMost(PATIENCE).untilAsserted(() -> done("produce ledger -m accepted"));
+    }
+
+    @Test
+    @Order(4)
     void aTenantCanReserveOnlyWithinTheLimitOfItsNamespace() {
         done("namespace create shop");
         cluster.done("user", "create", "shop", "--secret-from", secret.toString());

@@ -1,0 +1,192 @@
+package io.argosy.broker.leader.retention;
+
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
+import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
+import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.TopicReserve;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicView;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The order in which sends are rejected for lack of space. */
+class ReserveGateTest {
+
+    private static final int MESSAGE_BYTES = 10_000;
+    /** A reserve that the tenth message fills, as each also takes a few bytes of framing. */
+    private static final long RESERVE = 10L * MESSAGE_BYTES;
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final TopicBacklogs backlogs = new TopicBacklogs(leader.state, group -> false, () -> 0);
+    private final LogSpaceGate logSpace =
+            new LogSpaceGate(leader.raft, RetentionConfig.of(LogCapacity.fixed(100), 1), Optional::empty);
+    private boolean leading = true;
+    private final ReserveGate gate = new ReserveGate(leader.state, backlogs, logSpace, () -> leading);
+
+    @BeforeEach
+    void start() {
+        leader.machine.onApplied(gate::applied);
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.RESERVES.level()));
+        create("ledger", REFUSE, RESERVE);
+    }
+
+    private void create(String name, FullLogPolicy whenFull, long reserve) {
+        leader.commit(new CreateTopic(
+                leader.nowMillis.get(),
+                name,
+                1,
+                Duration.ofDays(3),
+                whenFull,
+                TopicType.NORMAL,
+                0,
+                Optional.of(TopicReserve.unchecked(reserve))));
+    }
+
+    private void reserve(String name, long bytes) {
+        leader.commit(new ConfigureTopic(
+                leader.nowMillis.get(),
+                name,
+                retentionSettings(Optional.empty(), Optional.empty())
+                        .withReserve(Optional.of(TopicReserve.unchecked(bytes)))));
+    }
+
+    private TopicView topic(String name) {
+        return leader.topics.topic(name).orElseThrow();
+    }
+
+    private Optional<String> rejection(String name) {
+        return gate.closed().or(() -> gate.closed(topic(name)));
+    }
+
+    /** Sends messages until one is rejected, and returns how many were accepted. */
+    private int send(String name, int messagesMax) {
+        int sent = 0;
+        for (; sent < messagesMax && rejection(name).isEmpty(); sent++) {
+            leader.commit(new PublishBatch.Builder(
+                            topic(name).topicId(), 0, leader.nowMillis.get(), ClientHash.NONE, 1, MESSAGE_BYTES)
+                    .add(ByteBuffer.allocate(MESSAGE_BYTES), 0, MESSAGE_BYTES, 0)
+                    .build());
+        }
+        return sent;
+    }
+
+    private void read(String name, long below) {
+        leader.commit(Consumers.read("slow", topic(name).topicId(), 0, below));
+    }
+
+    @Test
+    void aStalledGroupStopsOnlyItsTopicWithoutWaitingForACheckUntilItReads() {
+        create("clicks", DELETE_OLDEST, RESERVE);
+        read("ledger", 0);
+
+        assertThat(send("ledger", 100)).isEqualTo(10);
+        assertThat(rejection("ledger").orElseThrow())
+                .contains("topic ledger", "group slow", "reserve of 100000B", "argosy topic alter --reserve");
+        assertThat(send("clicks", 100)).isEqualTo(100);
+
+        read("ledger", 4);
+        gate.check();
+
+        assertThat(send("ledger", 100)).isEqualTo(4);
+    }
+
+    @Test
+    void aTopicWhoseGroupKeepsUpIsNeverRejected() {
+        for (int round = 1; round <= 20; round++) {
+            assertThat(send("ledger", 9)).isEqualTo(9);
+            read("ledger", 9L * round);
+        }
+    }
+
+    @Test
+    void aTopicWithoutAConsumerRejectsAtItsReserveAndAcceptsOnceItIsRaised() {
+        assertThat(send("ledger", 100)).isEqualTo(10);
+        assertThat(rejection("ledger").orElseThrow()).contains("no consumer group has read", "start a consumer");
+
+        reserve("ledger", 2 * RESERVE);
+
+        assertThat(send("ledger", 100)).isEqualTo(10);
+    }
+
+    @Test
+    void aRestartedReplicaKnowsAFullReserveFromItsFirstAppliedEntry() {
+        send("ledger", 100);
+        ReserveGate restarted = new ReserveGate(leader.state, backlogs, logSpace, () -> true);
+
+        restarted.applied(leader.raft.entries().subList(0, 1));
+
+        assertThat(restarted.closed(topic("ledger"))).isPresent();
+    }
+
+    @Test
+    void aReserveThatIsFullWithoutASendIsFoundByTheChecks() {
+        send("ledger", 9);
+        reserve("ledger", RESERVE / 2);
+
+        for (int i = 0; i < ReserveGate.CHECKS_PER_SCAN; i++) {
+            gate.check();
+        }
+
+        assertThat(rejection("ledger")).isPresent();
+    }
+
+    @Test
+    void onlyTheLeaderReportsFullTopicsAndOnlyWhileTheyExist() {
+        send("ledger", 100);
+        assertThat(gate.fullTopics()).containsExactly(new WriteBlockedTopic(topic("ledger"), Optional.empty(), true));
+
+        leading = false;
+        assertThat(gate.fullTopics()).isEmpty();
+
+        leading = true;
+        leader.commit(new DeleteTopic(leader.nowMillis.get(), "ledger"));
+        assertThat(gate.fullTopics()).isEmpty();
+    }
+
+    /** Lets the topic {@code blocker} block the trim of a log of the given size, and returns the rejecting topics. */
+    private List<String> rejectingAt(int percent, boolean anyReserve) {
+        logSpace.logMeasured(percent, 100);
+        logSpace.trimPlanned(List.of(backlogs.of(topic("blocker"))), anyReserve, percent / 100.0);
+        return leader.topics.all().stream()
+                .map(TopicView::name)
+                .filter(name -> rejection(name).isPresent())
+                .toList();
+    }
+
+    @Test
+    void aBlockedLogRejectsTheBlockerThenTopicsWithoutAReserveThenAll() {
+        create("blocker", REFUSE, 0);
+        create("clicks", DELETE_OLDEST, 0);
+        read("blocker", 0);
+        send("blocker", 1);
+
+        assertThat(rejectingAt(84, true)).containsExactly("blocker");
+        assertThat(rejectingAt(85, false)).containsExactly("blocker");
+        assertThat(rejectingAt(85, true)).containsExactly("blocker", "clicks");
+        assertThat(rejection("clicks").orElseThrow())
+                .contains("topic clicks", "85%", "only topics with a reserve", "topic blocker", "group slow");
+        assertThat(rejectingAt(90, true)).containsExactly("blocker", "clicks", "ledger");
+        assertThat(rejectingAt(84, true)).containsExactly("blocker", "clicks");
+        assertThat(rejectingAt(82, true)).containsExactly("blocker");
+
+        logSpace.trimPlanned(List.of(), true, 0.87);
+        assertThat(rejection("blocker").or(() -> rejection("clicks"))).isEmpty();
+    }
+}
