@@ -149,7 +149,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
 
     /**
      * Starts a standby cluster of three empty replicas. They replay the existing backup, and then keep replaying
-     * whatever is added to it.
+     * the entries that are added to it.
      */
     void startStandby(String logSize) throws IOException {
         Files.createDirectories(standby);
