@@ -12,6 +12,7 @@
   <description>argosy, the one command</description>
 
   <properties>
+    <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Drocketmq.log.level=WARN -Drocketmq.log.root=${project.build.directory}/official-client</argLine>
     <argosy.forks>0.5C</argosy.forks>
     <argosy.skip>${argosy.skip.embedded}</argosy.skip>
   </properties>
@@ -92,6 +93,11 @@
       <artifactId>argosy-archive</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.rocketmq</groupId>
+      <artifactId>rocketmq-client-java</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

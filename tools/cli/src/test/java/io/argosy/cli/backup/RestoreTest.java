@@ -52,8 +52,14 @@ class RestoreTest {
 
     @Test
     void everythingIsFromTheRestoredInstantAndClientsThatSurviveCannotTouchOtherMessages() throws Exception {
-        try (Site site = new Site(root, "site", 1);
-                ArgosyClient client = site.create().client();
+        try (Site site = new Site(root, "site", 1)) {
+            restoreUnderSurvivingClients(site);
+        }
+    }
+
+    /** Creates the site's broker group, restores it to an earlier time, and checks its state and its clients. */
+    static void restoreUnderSurvivingClients(Site site) throws Exception {
+        try (ArgosyClient client = site.create().client();
                 Producer producer = transactionalProducer(site, client);
                 SimpleConsumer billing =
                         client.simpleConsumer("billing").subscribe("orders").build();

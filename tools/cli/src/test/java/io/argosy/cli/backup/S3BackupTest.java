@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,14 @@ class S3BackupTest {
     @BeforeEach
     void generateKey() {
         assertThat(Run.of("backup", "keygen", keyFile().toString()).code()).isZero();
+    }
+
+    @Test
+    void everythingIsFromTheRestoredInstantAndOldHandlesAndTicketsAreRejected() throws Exception {
+        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+                Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
+            RestoreTest.restoreUnderSurvivingClients(site);
+        }
     }
 
     @Test
@@ -100,6 +109,8 @@ class S3BackupTest {
             site.wipeAll();
             assertThat(restoredMessages(site, beforeGap, "--copy")).isEqualTo(sentBeforeGap);
             assertThat(restoredMessages(site, afterGap, "--take-over")).isEqualTo(retainedAfterGap);
+
+            assertAlteredAndDeletedObjectsAreNamed(s3);
         }
     }
 
@@ -115,6 +126,23 @@ class S3BackupTest {
                         assertThat(row.hasNonNull("lagMillis")).isFalse();
                     });
         }
+    }
+
+    private void assertAlteredAndDeletedObjectsAreNamed(S3ProxyServer s3) throws IOException {
+        Path chunk = logObjects().stream()
+                .min(Comparator.comparing(Path::getFileName))
+                .orElseThrow();
+        byte[] bytes = Files.readAllBytes(chunk);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(chunk, bytes);
+        Run altered = verify(s3);
+        Files.delete(chunk);
+        Run deleted = verify(s3);
+
+        assertThat(List.of(altered, deleted)).allSatisfy(run -> {
+            assertThat(run.out()).contains(String.valueOf(chunk.getFileName()));
+            assertThat(run.code()).as(run.err()).isEqualTo(5);
+        });
     }
 
     private static Map<Place, String> sendDuringFailover(Site site, Producer producer) {

@@ -167,6 +167,33 @@ class StandbyTest {
     }
 
     @Test
+    void aForgottenDataDirectoryIsNamedAndTheRestoreContinuesOnceItIsGone() throws Exception {
+        try (Site site = new Site(root, "site", 1)) {
+            Map<Place, String> expected;
+            try (ArgosyClient client = site.create().client();
+                    Producer producer = client.producer().build()) {
+                expected = send(producer, "orders", "kept-", 10);
+                site.awaitArchived();
+            }
+            site.stopAll();
+            site.wipe(g1(1));
+            site.wipe(g1(3));
+
+            site.restoreAll(NEWEST);
+            await().untilAsserted(
+                            () -> assertThat(site.restores().at("/0/problem").asText())
+                                    .contains("replica 2", "move its data directory aside"));
+            site.wipe(g1(2));
+            site.restore(g1(2), NEWEST);
+            site.promote("--take-over");
+
+            try (ArgosyClient client = site.client()) {
+                assertThat(read(client, "orders")).isEqualTo(expected);
+            }
+        }
+    }
+
+    @Test
     void aCopyIsPromotedFromTheLongestReplicaWhileTheStoreIsUnreachable() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {

@@ -1,0 +1,129 @@
+package io.argosy.cli.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.client.ArgosyClient;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.rocketmq.client.apis.ClientConfiguration;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.apis.consumer.FilterExpression;
+import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
+import org.apache.rocketmq.client.apis.message.Message;
+import org.apache.rocketmq.client.apis.message.MessageView;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Hands two broker groups over to a standby site while RocketMQ's gRPC client uses them. */
+@Timeout(300)
+@EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+class RocketMqHandOverTest {
+
+    private final ClientServiceProvider provider = ClientServiceProvider.loadService();
+
+    @TempDir
+    private Path root;
+
+    @Test
+    void noSendAndNoAcknowledgementIsLost() throws Exception {
+        Set<String> sent = ConcurrentHashMap.newKeySet();
+        Set<String> consumed = new HashSet<>();
+        try (Site primary = new Site(root, "primary", 2);
+                Site standby = new Site(root, "standby", 2)) {
+            primary.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            standby.restoreAll(Optional.empty()).awaitRestores("following");
+            try (Producer producer = producer(primary);
+                    SimpleConsumer consumer = consumer(primary)) {
+                var load = CompletableFuture.supplyAsync(() -> sendUntilRejected(producer, sent));
+                await().until(() -> receive(consumer, consumed).size() >= 20);
+
+                primary.succeed("backup", "hand-over", "--yes");
+                standby.promote("--take-over");
+
+                assertThat(load.join()).hasStackTraceContaining("handed over");
+                await().untilAsserted(() -> assertThat(primary.backups())
+                        .allMatch(row -> row.get("state").asText().equals("taken-over")));
+                assertThatThrownBy(() -> producer.send(message("late"))).isInstanceOf(ClientException.class);
+            }
+
+            Set<String> afterwards = new HashSet<>();
+            try (Producer producer = producer(standby);
+                    SimpleConsumer consumer = consumer(standby)) {
+                producer.send(message("new"));
+                sent.add("new");
+                sent.removeAll(consumed);
+                await().until(() -> receive(consumer, afterwards).containsAll(sent));
+            }
+            assertThat(afterwards).doesNotContainAnyElementsOf(consumed).doesNotContain("late");
+            try (ArgosyClient client = standby.client()) {
+                assertThat(StoredMessages.read(client, "orders").keySet())
+                        .extracting(place -> place.queue().group())
+                        .contains("g1", "g2");
+            }
+        }
+    }
+
+    private ClientException sendUntilRejected(Producer producer, Set<String> sent) {
+        try {
+            for (int i = 0; ; i++) {
+                producer.send(message("order-" + i));
+                sent.add("order-" + i);
+            }
+        } catch (ClientException e) {
+            return e;
+        }
+    }
+
+    /** Receives and acknowledges one batch, and returns the set with its bodies added. */
+    private static Set<String> receive(SimpleConsumer consumer, Set<String> bodies) throws ClientException {
+        for (MessageView message : consumer.receive(32, Duration.ofHours(1))) {
+            consumer.ack(message);
+            bodies.add(UTF_8.decode(message.getBody()).toString());
+        }
+        return bodies;
+    }
+
+    private Message message(String body) {
+        return provider.newMessageBuilder()
+                .setTopic("orders")
+                .setBody(body.getBytes(UTF_8))
+                .build();
+    }
+
+    private Producer producer(Site site) throws ClientException {
+        return provider.newProducerBuilder()
+                .setClientConfiguration(configuration(site))
+                .setTopics("orders")
+                .build();
+    }
+
+    private SimpleConsumer consumer(Site site) throws ClientException {
+        return provider.newSimpleConsumerBuilder()
+                .setClientConfiguration(configuration(site))
+                .setConsumerGroup("billing")
+                .setAwaitDuration(Duration.ofSeconds(1))
+                .setSubscriptionExpressions(Map.of("orders", FilterExpression.SUB_ALL))
+                .build();
+    }
+
+    private static ClientConfiguration configuration(Site site) {
+        return ClientConfiguration.newBuilder()
+                .setEndpoints(site.endpoints())
+                .enableSsl(false)
+                .setRequestTimeout(Duration.ofSeconds(20))
+                .build();
+    }
+}
