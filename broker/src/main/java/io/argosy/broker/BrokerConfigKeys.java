@@ -201,8 +201,9 @@ final class BrokerConfigKeys {
             "raft.maxBytes",
             ConfigValueType.bytes(0, 1024 * TIB),
             STORAGE.maxBytes(),
-            "Maximum size of the log. Near this limit, the broker deletes the oldest messages, even if"
-                    + " unread, and then rejects sends; see docs/concepts/retention.md. 0 means the current size"
+            "Maximum size of the log. Near this limit, the broker deletes the oldest messages, except unread"
+                    + " ones that fit the reserve pool, and then rejects sends;"
+                    + " see docs/concepts/retention.md. 0 means the current size"
                     + " plus 90% of the free disk space, recalculated at least every 5 seconds");
 
     static final ConfigKey<Boolean> TOPIC_AUTO_CREATE = ConfigKey.of(
@@ -226,8 +227,8 @@ final class BrokerConfigKeys {
             "group.expiry",
             ConfigValueType.duration(Duration.ZERO, TopicLimits.RETENTION_MAX),
             GROUP_EXPIRY_DEFAULT,
-            "Time without consumers or progress after which a consumer group no longer prevents the"
-                    + " deletion of its unread messages in topics with --when-full refuse. Its settings and offsets"
+            "Time without consumers or progress after which a consumer group no longer protects its"
+                    + " unread messages from a full log. Its settings and offsets"
                     + " are kept. 0s means never");
 
     static final ConfigKey<Long> MEMORY_STATE = ConfigKey.of(

@@ -76,6 +76,8 @@ final class LimitsTable {
                     "broker.state.topic.TopicLimits#RETENTION_MIN",
                     "broker.state.topic.TopicLimits#RETENTION_MAX"),
             new Limit(
+                    "Reserve of a topic or namespace", Unit.BYTES, "broker.state.topic.TopicLimits#RESERVE_BYTES_MAX"),
+            new Limit(
                     "Deleted topics, or deleted consumer groups, that can be restored",
                     Unit.COUNT,
                     "broker.state.command.UndoWindow#DELETED_MAX"),
