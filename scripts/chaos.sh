@@ -30,6 +30,8 @@ Usage: $ARGOSY_CALLER [--scenario S] [--minutes N] [--rate R] [--seed S] [--dir 
                            RocketMQ gRPC clients (Java, Node.js), a remoting client and the Argosy client each send at --rate
                       S16  leaders are killed while the backup runs, for --minutes (default: two kills); all data is deleted,
                            and the broker group is restored to three random times; needs the source tree
+                      S17  one topic fills the log five times while leaders are killed and a replica joins from a snapshot;
+                           two quiet topics must keep their unread messages and not block it; needs the source tree
   --unread N        S15: unread messages in the broker group that is drained (default 100000)
   --max-gap MS      S15: maximum time without an acknowledged send while a broker group is down (default 10000)
   --minutes N       how long to inject faults (default 5; 0 injects each fault once)
@@ -59,10 +61,10 @@ while [ $# -gt 0 ]; do
     --scenario)
       need "$1" "a scenario" "${2:-}"
       case $2 in
-        [Ss][1-9] | [Ss]1[0-6]) scenario=S${2#?} ;;
+        [Ss][1-9] | [Ss]1[0-7]) scenario=S${2#?} ;;
         smoke) scenario=S1 ;;
         mix) scenario=S2 ;;
-        *) refuse "$1 takes S1 to S16, not '$2'" ;;
+        *) refuse "$1 takes S1 to S17, not '$2'" ;;
       esac
       shift 2 ;;
     --unread) need_number "$1" 10 2000000 "${2:-}"; of_groups+=("$1" "$2"); shift 2 ;;
@@ -99,6 +101,11 @@ fi
 if [ "$scenario" = S16 ] && [ -z "$planted" ]; then
   [ -d chaos-tests ] || refuse "S16 needs the RocketMQ gRPC client, which only the source tree has"
   run_on_own_cluster "$dir" "$base_port" restore.RestoreRun ${options[@]+"${options[@]}"}
+  exit
+fi
+if [ "$scenario" = S17 ] && [ -z "$planted" ]; then
+  [ -d chaos-tests ] || refuse "S17 needs the RocketMQ clients, which only the source tree has"
+  run_on_own_cluster "$dir" "$base_port" flood.FloodRun ${options[@]+"${options[@]}"}
   exit
 fi
 [ -n "$planted" ] || options+=(--scenario "$scenario")

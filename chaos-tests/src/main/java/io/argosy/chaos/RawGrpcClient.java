@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Calls the RocketMQ gRPC service directly, without a client library, so that tests can send invalid requests. */
-final class RawGrpcClient implements AutoCloseable {
+public final class RawGrpcClient implements AutoCloseable {
 
     private static final Metadata.Key<String> CLIENT_ID = Metadata.Key.of("x-mq-client-id", ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> LANGUAGE = Metadata.Key.of("x-mq-language", ASCII_STRING_MARSHALLER);
@@ -33,7 +33,7 @@ final class RawGrpcClient implements AutoCloseable {
     private final ManagedChannel channel;
     private final String clientId;
 
-    RawGrpcClient(String address, String clientId) {
+    public RawGrpcClient(String address, String clientId) {
         this.channel = NettyChannelBuilder.forTarget(address).usePlaintext().build();
         this.clientId = clientId;
     }
@@ -56,7 +56,7 @@ final class RawGrpcClient implements AutoCloseable {
     }
 
     /** Returns a builder for a valid message, which a test can then make invalid. */
-    static Message.Builder message(String topic, String id, String body) {
+    public static Message.Builder message(String topic, String id, String body) {
         return Message.newBuilder()
                 .setTopic(resource(topic))
                 .setSystemProperties(SystemProperties.newBuilder()
@@ -66,7 +66,7 @@ final class RawGrpcClient implements AutoCloseable {
                 .setBody(ByteString.copyFromUtf8(body));
     }
 
-    SendMessageResponse send(Message message) {
+    public SendMessageResponse send(Message message) {
         return stub().sendMessage(
                         SendMessageRequest.newBuilder().addMessages(message).build());
     }

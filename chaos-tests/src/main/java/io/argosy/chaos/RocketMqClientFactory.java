@@ -31,7 +31,7 @@ public final class RocketMqClientFactory {
     }
 
     /** @param requestTimeout the request timeout, which replaces the client's default of 3 s */
-    RocketMqClientFactory(String endpoints, boolean tls, Duration requestTimeout) {
+    public RocketMqClientFactory(String endpoints, boolean tls, Duration requestTimeout) {
         this(builder(endpoints, tls).setRequestTimeout(requestTimeout));
     }
 

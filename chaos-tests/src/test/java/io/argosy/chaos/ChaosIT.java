@@ -2,6 +2,7 @@ package io.argosy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.argosy.chaos.flood.FloodRun;
 import io.argosy.chaos.groups.GroupsRun;
 import io.argosy.chaos.restore.RestoreRun;
 import io.argosy.chaos.run.ChaosRun;
@@ -35,7 +36,7 @@ class ChaosIT {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15", "S16"
+                "S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15", "S16", "S17"
             })
     void noPromiseIsBroken(String scenario) throws IOException {
         Path folder = Path.of(TestCluster.required("argosy.work")).resolve("chaos");
@@ -65,6 +66,7 @@ class ChaosIT {
                 yield new GroupsRun(out);
             }
             case "S16" -> new RestoreRun(out);
+            case "S17" -> new FloodRun(out);
             default -> {
                 options.addAll(List.of("--scenario", scenario));
                 yield new ChaosRun(out);

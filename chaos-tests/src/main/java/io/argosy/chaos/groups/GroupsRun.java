@@ -3,6 +3,7 @@ package io.argosy.chaos.groups;
 import static io.argosy.chaos.groups.BrokerGroupHistoryChecker.ROUTES_MILLIS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.argosy.chaos.ClassicProgramCommand;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.chaos.NodeJsScriptRunner;
@@ -125,7 +126,7 @@ public final class GroupsRun implements Callable<Integer> {
     private BrokerGroupHistoryChecker run(List<ProcessCluster> groups, Path folder) throws Exception {
         ProcessCluster tools = groups.get(0);
         Set<ConsumerType> readers = EnumSet.allOf(ConsumerType.class);
-        if (!MixedClientWorkload.hasRemoting(own.home())) {
+        if (!ClassicProgramCommand.isAvailable(own.home())) {
             readers.remove(ConsumerType.CLASSIC);
             print("SKIPPED: the classic client, whose libraries scripts/verify.sh fetches");
         }

@@ -2,6 +2,7 @@ package io.argosy.chaos.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.argosy.chaos.ClassicProgramCommand;
 import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.RocketMqClientFactory;
@@ -158,30 +159,9 @@ final class MixedClientWorkload implements AutoCloseable {
         }
     }
 
-    /** Returns whether the integration test build has downloaded the remoting client's libraries. */
-    static boolean hasRemoting(Path home) {
-        return Files.isDirectory(remotingLibraries(home));
-    }
-
-    private static Path remotingLibraries(Path home) {
-        return home.resolve("chaos-tests/target/classic-clients/4.9.8");
-    }
-
     void startRemoting(Path home) throws IOException {
-        ClientProcess program = start(
-                "classic",
-                new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-Xmx256m",
-                        "-Duser.home=" + folder,
-                        "-Dpause=" + pauseMillis,
-                        "-cp",
-                        remotingLibraries(home) + "/*",
-                        home.resolve("chaos-tests/src/test/resources/classic/ClassicProgram.java")
-                                .toString(),
-                        endpoints));
+        ClientProcess program =
+                start("classic", ClassicProgramCommand.of(home, folder, endpoints, "-Dpause=" + pauseMillis));
         program.tell("consume", "classic", TOPIC);
         program.tell("load", "plain", "senders", TOPIC);
     }

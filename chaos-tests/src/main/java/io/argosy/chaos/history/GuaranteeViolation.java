@@ -24,7 +24,9 @@ public enum GuaranteeViolation {
     PROCESSED_TWICE("acknowledged together with a result, and the result is there twice"),
     LETTER_LOST("it always failed, and is not among the dead letters"),
     LETTER_TWICE("among the dead letters twice"),
-    LETTER_EARLY("among the dead letters, and no consumer has failed with it as often as its group allows");
+    LETTER_EARLY("among the dead letters, and no consumer has failed with it as often as its group allows"),
+    BLOCKED("rejected for lack of space that another topic uses"),
+    OVER_RESERVE("accepted although the reserve of its topic was full");
 
     private final String meaning;
 

@@ -1,5 +1,6 @@
 package io.argosy.chaos.run;
 
+import io.argosy.chaos.flood.FloodRun;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.RunDirectoryCleaner;
 import io.argosy.chaos.TestClusterOptions;
@@ -79,10 +80,14 @@ public final class ChaosRun implements Callable<Integer> {
                 return 2;
             }
         }
-        fault.ifPresent(found -> {
-            scenario = found.scenario();
-            out.printf(Locale.ROOT, "planted: %s%n", found.what());
-        });
+        if (fault.isPresent()) {
+            out.printf(Locale.ROOT, "planted: %s%n", fault.get().what());
+            if (fault.get().scenario().equals(FloodRun.SCENARIO)) {
+                AnomalyCollector anomalies = FloodRun.runWithFault(out, own, rate, seed, compile(fault.get()));
+                return conclude(fault.get(), anomalies.count(fault.get().sign().orElseThrow()) > 0);
+            }
+            scenario = ChaosScenario.valueOf(fault.get().scenario());
+        }
         if ((long) seconds * rate > MESSAGES_MAX) {
             out.printf(
                     Locale.ROOT,
@@ -99,22 +104,26 @@ public final class ChaosRun implements Callable<Integer> {
             }
             Map<String, String> environment = scenario.environment();
             if (fault.isPresent()) {
-                environment.put(
-                        "CHAOS_RELEASE",
-                        fault.get().compile(own.home(), folder).toAbsolutePath().toString());
+                environment.putAll(compile(fault.get()));
             }
             ChaosRunResult outcome = run(cluster.with(environment), folder);
             if (fault.isPresent()) {
-                boolean found = fault.get().isFoundBy(outcome);
-                out.printf(
-                        Locale.ROOT,
-                        "%s: %s%n",
-                        found ? "FOUND" : "NOT FOUND",
-                        fault.get().what());
-                return found ? 0 : 1;
+                return conclude(fault.get(), fault.get().isFoundBy(outcome));
             }
             return outcome.isGood() ? 0 : 1;
         }
+    }
+
+    /** Returns the environment that makes brokers load the planted fault. */
+    private Map<String, String> compile(PlantedBrokerBug fault) throws IOException {
+        Path folder = own.cluster(Map.of()).folder().toAbsolutePath();
+        RunDirectoryCleaner.delete(folder.resolve("planted"));
+        return Map.of("CHAOS_RELEASE", fault.compile(own.home(), folder).toString());
+    }
+
+    private int conclude(PlantedBrokerBug fault, boolean found) {
+        out.printf(Locale.ROOT, "%s: %s%n", found ? "FOUND" : "NOT FOUND", fault.what());
+        return found ? 0 : 1;
     }
 
     private ChaosRunResult run(ProcessCluster cluster, Path folder) throws Exception {

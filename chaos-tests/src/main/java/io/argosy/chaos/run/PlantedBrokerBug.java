@@ -20,7 +20,7 @@ import javax.tools.ToolProvider;
  */
 record PlantedBrokerBug(
         String name,
-        ChaosScenario scenario,
+        String scenario,
         Optional<GuaranteeViolation> sign,
         String what,
         String file,
@@ -43,7 +43,7 @@ record PlantedBrokerBug(
             String from = marked(entry, "-");
             String to = marked(entry, "+");
             all.add(new PlantedBrokerBug(
-                    head[0], ChaosScenario.valueOf(head[1]), sign, head[3], marked(entry, "@ "), from, to));
+                    head[0], head[1], sign, head[3], marked(entry, "@ "), from, to));
         }
         return all;
     }

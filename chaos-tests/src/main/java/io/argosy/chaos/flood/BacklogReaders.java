@@ -1,0 +1,192 @@
+package io.argosy.chaos.flood;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.chaos.ClassicProgramCommand;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.RocketMqClientFactory;
+import io.argosy.chaos.history.FloodHistoryChecker;
+import io.argosy.chaos.history.FloodHistoryChecker.Position;
+import io.argosy.chaos.history.FloodHistoryChecker.Subscription;
+import io.argosy.chaos.load.ClientStartupRetrier;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.ReceivedMessage;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.Writer;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
+import org.apache.rocketmq.client.apis.message.MessageView;
+
+/**
+ * Reads the backlogs of the quiet topics with three clients: a pull consumer of the Argosy Java client, a simple
+ * consumer of the RocketMQ gRPC client, and an orderly push consumer of the RocketMQ remoting client. Each client has
+ * its own consumer group for each topic.
+ *
+ * @param home the source checkout
+ */
+record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker checker) {
+
+    private static final List<String> TOPICS = List.of(FloodWorkload.QUIET, FloodWorkload.RESERVED);
+
+    /** A consumer gives up when it has received no new message for this long. */
+    private static final Duration IDLE_MAX = Duration.ofSeconds(45);
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration POLL = Duration.ofSeconds(5);
+    private static final Duration INVISIBLE = Duration.ofSeconds(30);
+    private static final int BATCH = 32;
+
+    /** Starts the consumer groups with these suffixes, lets them read every acknowledged message, and stops them. */
+    void readAll(String... suffixes) throws InterruptedException, ExecutionException {
+        List<Reader> readers = new ArrayList<>();
+        List<Subscription> remoting = new ArrayList<>();
+        for (String suffix : suffixes) {
+            for (String topic : TOPICS) {
+                readers.add(() -> readWithArgosy(new Subscription(topic + "-argosy-" + suffix, topic)));
+                readers.add(() -> readWithGrpc(new Subscription(topic + "-grpc-" + suffix, topic)));
+                remoting.add(new Subscription(topic + "-remoting-" + suffix, topic));
+            }
+        }
+        readers.add(() -> readWithRemoting(remoting));
+        for (Future<?> reader : readers.stream().map(BacklogReaders::inThread).toList()) {
+            reader.get();
+        }
+    }
+
+    private interface Reader {
+        void read() throws Exception;
+    }
+
+    private static Future<?> inThread(Reader reader) {
+        FutureTask<Boolean> task = new FutureTask<>(() -> {
+            reader.read();
+            return true;
+        });
+        Thread thread = new Thread(task, "backlog reader");
+        thread.setDaemon(true);
+        thread.start();
+        return task;
+    }
+
+    /** Returns a condition that holds while messages are missing and the consumer groups are making progress. */
+    private BooleanSupplier isReading(List<Subscription> subscriptions) {
+        return new BooleanSupplier() {
+            private int missingBefore = Integer.MAX_VALUE;
+            private long progressNanos;
+
+            @Override
+            public boolean getAsBoolean() {
+                int missing = subscriptions.stream()
+                        .mapToInt(subscription -> checker.missing(subscription).size())
+                        .sum();
+                if (missing < missingBefore) {
+                    missingBefore = missing;
+                    progressNanos = System.nanoTime();
+                }
+                return missing > 0 && System.nanoTime() - progressNanos < IDLE_MAX.toNanos();
+            }
+        };
+    }
+
+    private void readWithArgosy(Subscription subscription) {
+        // A new client reads from the current leader at once.
+        try (ArgosyClient client = ArgosyClient.builder()
+                        .endpoints(cluster.endpoints())
+                        .requestTimeout(REQUEST_TIMEOUT)
+                        .build();
+                PullConsumer consumer = client.pullConsumer(subscription.group()).build()) {
+            consumer.assignTopic(subscription.topic());
+            for (BooleanSupplier reading = isReading(List.of(subscription)); reading.getAsBoolean(); ) {
+                for (ReceivedMessage message : consumer.poll(POLL)) {
+                    Position position = new Position(message.queue().queueId(), message.queueOffset());
+                    checker.received(subscription, message.body(), Optional.of(position), true);
+                }
+                consumer.commit();
+            }
+        }
+        checker.finished(subscription);
+    }
+
+    private void readWithGrpc(Subscription subscription) throws Exception {
+        var client = new RocketMqClientFactory(cluster.endpoints(), false, REQUEST_TIMEOUT);
+        try (SimpleConsumer consumer = ClientStartupRetrier.retry(
+                () -> client.simpleConsumer(subscription.group(), subscription.topic(), POLL))) {
+            for (BooleanSupplier reading = isReading(List.of(subscription)); reading.getAsBoolean(); ) {
+                List<Future<Void>> acknowledgements = new ArrayList<>();
+                for (MessageView message : consumer.receive(BATCH, INVISIBLE)) {
+                    ByteBuffer view = message.getBody();
+                    byte[] body = new byte[view.remaining()];
+                    view.get(body);
+                    checker.received(subscription, body, Optional.empty(), message.getDeliveryAttempt() == 1);
+                    acknowledgements.add(consumer.ackAsync(message));
+                }
+                for (Future<Void> acknowledgement : acknowledgements) {
+                    acknowledgement.get();
+                }
+            }
+        }
+        checker.finished(subscription);
+    }
+
+    private void readWithRemoting(List<Subscription> subscriptions) throws Exception {
+        Path folder = cluster.folder().toAbsolutePath();
+        Process process = ClassicProgramCommand.of(home, folder, cluster.endpoints())
+                .redirectError(
+                        Redirect.appendTo(folder.resolve("logs/remoting.log").toFile()))
+                .start();
+        Future<?> output = inThread(() -> recordDeliveries(process, subscriptions));
+        try {
+            try (Writer commands = process.outputWriter(UTF_8)) {
+                for (Subscription subscription : subscriptions) {
+                    commands.write("orderly\t" + subscription.group() + "\t" + subscription.topic() + "\n");
+                }
+                commands.flush();
+                for (BooleanSupplier reading = isReading(subscriptions); reading.getAsBoolean() && !output.isDone(); ) {
+                    PollingWaiter.pause(200);
+                }
+                // Closing a consumer commits its offsets. The program exits at the end of its input.
+                commands.write("close\n");
+            }
+            output.get(IDLE_MAX.toSeconds(), TimeUnit.SECONDS);
+        } finally {
+            process.destroyForcibly();
+        }
+        subscriptions.forEach(checker::finished);
+    }
+
+    private void recordDeliveries(Process process, List<Subscription> subscriptions) throws IOException {
+        try (BufferedReader lines = process.inputReader(UTF_8)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                String[] words = line.split("\t", -1);
+                if (words[0].equals("> failed")) {
+                    throw new IOException("the remoting client has failed: " + line);
+                }
+                if (words[0].equals("> got")) {
+                    checker.received(
+                            subscriptions.stream()
+                                    .filter(subscription -> subscription.group().equals(words[1]))
+                                    .findFirst()
+                                    .orElseThrow(),
+                            HexFormat.of().parseHex(words[10].substring("body=".length())),
+                            Optional.of(new Position(Integer.parseInt(words[4]), Long.parseLong(words[5]))),
+                            true);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,300 @@
+package io.argosy.chaos.flood;
+
+import static io.argosy.chaos.flood.FloodWorkload.FLOOD;
+import static io.argosy.chaos.flood.FloodWorkload.QUIET;
+import static io.argosy.chaos.flood.FloodWorkload.RESERVED;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.chaos.ClassicProgramCommand;
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.RunDirectoryCleaner;
+import io.argosy.chaos.TestClusterOptions;
+import io.argosy.chaos.history.AnomalyCollector;
+import io.argosy.chaos.history.FloodHistoryChecker;
+import io.argosy.chaos.history.GuaranteeViolation;
+import io.argosy.client.ArgosyClient;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * The chaos test for the reserve pool (scenario S17). The seed determines the quiet messages, the moments of the leader
+ * kills, and the replica that is replaced.
+ *
+ * <p>Saved messages are released when all consumer groups have read them. The run therefore has two sets of consumer
+ * groups: the first reads from an original replica, and the second from the replica that joined from a snapshot.
+ */
+@Command(name = "flood", mixinStandardHelpOptions = true)
+public final class FloodRun implements Callable<Integer> {
+
+    public static final String SCENARIO = "S17";
+
+    static final int NEW_REPLICA = 4;
+
+    private static final Duration RELEASE_MAX = Duration.ofSeconds(60);
+
+    private final PrintStream out;
+    private final long beganMillis = System.currentTimeMillis();
+    private final FloodHistoryChecker checker = new FloodHistoryChecker(Map.of(RESERVED, FloodWorkload.RESERVE_BYTES));
+    private final List<Integer> members = new ArrayList<>(List.of(1, 2, 3));
+
+    /** Failures other than those that the checker detects. */
+    private final List<String> problems = new ArrayList<>();
+
+    private int kills;
+    private long floodMessages;
+
+    @Mixin
+    private TestClusterOptions own = new TestClusterOptions();
+
+    @Option(names = "--seconds", defaultValue = "0", description = "Minimum time for which leaders are killed")
+    private int seconds;
+
+    @Option(names = "--rate", defaultValue = "300", description = "Messages of the flood per second, 32 KiB each")
+    private int rate;
+
+    @Option(names = "--seed", defaultValue = "1")
+    private long seed;
+
+    /** @param out the stream for progress and the final result */
+    public FloodRun(PrintStream out) {
+        this.out = out;
+    }
+
+    public static void main(String[] args) {
+        System.exit(new CommandLine(new FloodRun(System.out)).execute(args));
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        return run(Map.of()) ? 0 : 1;
+    }
+
+    /** Runs the scenario on brokers with a planted fault, which the environment selects, and returns the violations. */
+    public static AnomalyCollector runWithFault(
+            PrintStream out, TestClusterOptions own, int rate, long seed, Map<String, String> environment)
+            throws IOException, InterruptedException {
+        FloodRun run = new FloodRun(out);
+        run.own = own;
+        run.rate = rate;
+        run.seed = seed;
+        run.run(environment);
+        return run.checker.anomalies();
+    }
+
+    private boolean run(Map<String, String> additionalEnvironment) throws IOException, InterruptedException {
+        if (!ClassicProgramCommand.isAvailable(own.home())) {
+            out.println("S17 needs the libraries of the RocketMQ remoting client; scripts/verify.sh fetches them");
+            return false;
+        }
+        Map<String, String> environment = new HashMap<>(additionalEnvironment);
+        environment.put("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        environment.put("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
+        environment.put("ARGOSY_RAFT_MAX_BYTES", (FloodWorkload.LOG_BYTES >> 20) + "MiB");
+        out.printf(Locale.ROOT, "S17, a flood beside two quiet topics%nseed %d, up to %d messages/s%n", seed, rate);
+        try (ProcessCluster cluster = own.cluster(environment)) {
+            RunDirectoryCleaner.delete(cluster.folder().resolve("report.html"));
+            RunDirectoryCleaner.delete(cluster.folder().resolve("result.json"));
+            try {
+                start(cluster);
+                floodAndRead(cluster);
+            } catch (ExecutionException | RuntimeException e) {
+                problems.add("the run was aborted: " + e);
+            }
+            return report(cluster.folder());
+        }
+    }
+
+    private static void start(ProcessCluster cluster) {
+        cluster.start();
+        createTopic(cluster, FLOOD);
+        createTopic(cluster, QUIET);
+        createTopic(cluster, RESERVED, "--when-full", "refuse", "--reserve", (FloodWorkload.RESERVE_BYTES >> 20) + "MiB");
+    }
+
+    private static void createTopic(ProcessCluster cluster, String topic, String... options) {
+        List<String> words = new ArrayList<>(List.of("topic", "create", topic, "--timeout", "1m"));
+        words.addAll(List.of("--queues", Integer.toString(FloodWorkload.QUEUES)));
+        words.addAll(List.of(options));
+        cluster.argosy(words.toArray(String[]::new));
+    }
+
+    private void floodAndRead(ProcessCluster cluster) throws InterruptedException, ExecutionException {
+        SplittableRandom random = new SplittableRandom(seed);
+        BacklogReaders readers = new BacklogReaders(cluster, own.home(), checker);
+        try (ArgosyClient client =
+                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+                FloodWorkload load = new FloodWorkload(cluster, client, checker, random.split())) {
+            load.sendFirstMessages();
+            readers.readAll("first", "second");
+            print("all consumer groups have read the first messages and stopped");
+
+            load.start(rate);
+            injectFaults(cluster, load, random);
+            load.finish();
+            floodMessages = load.floodMessages();
+            print(String.format(Locale.ROOT, "the flood has filled the log %.1f times", load.fills()));
+            checkThatMessagesWereSaved(cluster);
+
+            read(cluster, readers, members.get(0), "first");
+            read(cluster, readers, NEW_REPLICA, "second");
+            if (checker.anomalies().isEmpty()) {
+                checkThatSpaceIsReleased(cluster, load);
+            }
+        }
+    }
+
+    /** The first trim happens at 0.75 fills, so every kill can interrupt the saving of messages. */
+    private void injectFaults(ProcessCluster cluster, FloodWorkload load, SplittableRandom random) {
+        long endMillis = System.currentTimeMillis() + 1_000L * seconds;
+        load.awaitFills(0.7 + random.nextDouble(0.5));
+        killLeader(cluster, load);
+
+        load.awaitFills(2 + random.nextDouble(0.5));
+        int leader = awaitLeader(cluster);
+        int follower = members.stream().filter(id -> id != leader).toList().get(random.nextInt(2));
+        cluster.kill(follower);
+        cluster.replace(follower, NEW_REPLICA);
+        members.remove(Integer.valueOf(follower));
+        members.add(NEW_REPLICA);
+        print("replaced replica " + follower + " with replica " + NEW_REPLICA);
+        require(cluster.log(NEW_REPLICA).contains("a snapshot is installed"), "the new replica needed no snapshot");
+
+        do {
+            load.awaitFills(load.fills() + 0.2 + random.nextDouble(0.5));
+            killLeader(cluster, load);
+        } while (load.fills() < FloodWorkload.FILLS - 1 || System.currentTimeMillis() < endMillis);
+        load.awaitFills(FloodWorkload.FILLS);
+    }
+
+    private void killLeader(ProcessCluster cluster, FloodWorkload load) {
+        int leader = awaitLeader(cluster);
+        cluster.kill(leader);
+        kills++;
+        print(String.format(Locale.ROOT, "killed the leader, replica %d, after %.1f fills", leader, load.fills()));
+        cluster.restart(leader);
+        PollingWaiter.await("replica " + leader + " is ready", () -> cluster.ready(leader));
+    }
+
+    private int awaitLeader(ProcessCluster cluster) {
+        int[] leader = new int[1];
+        PollingWaiter.await("a leader is elected", () -> {
+            leader[0] = members.stream()
+                    .filter(replica -> cluster.leads(replica) && cluster.ready(replica))
+                    .findFirst()
+                    .orElse(0);
+            return leader[0] != 0;
+        });
+        return leader[0];
+    }
+
+    /** Ensures that the run has tested what it is meant to test. */
+    private void checkThatMessagesWereSaved(ProcessCluster cluster) {
+        require(checker.hasReachedReserve(RESERVED), "no send to " + RESERVED + " was rejected");
+        int leader = awaitLeader(cluster);
+        for (String topic : List.of(QUIET, RESERVED)) {
+            long bytes = savedBytes(cluster, leader, topic);
+            print(String.format(Locale.ROOT, "%s has %,d saved bytes", topic, bytes));
+            require(bytes > 0, "no message of " + topic + " was saved");
+        }
+    }
+
+    private void read(ProcessCluster cluster, BacklogReaders readers, int replica, String groups)
+            throws InterruptedException, ExecutionException {
+        PollingWaiter.await("replica " + replica + " becomes the leader", () -> {
+            if (!cluster.leads(replica)) {
+                cluster.argosyResult("raft", "transfer", "--timeout", "30s", "--to", Integer.toString(replica));
+            }
+            return cluster.leads(replica);
+        });
+        long term = cluster.term(replica);
+        readers.readAll(groups);
+        require(cluster.term(replica) == term, "replica " + replica + " lost its leadership while consumers read");
+        print("the " + groups + " consumer groups have read from replica " + replica);
+    }
+
+    private void checkThatSpaceIsReleased(ProcessCluster cluster, FloodWorkload load) {
+        require(
+                PollingWaiter.waitUntil(
+                        RELEASE_MAX,
+                        () -> members.stream()
+                                .allMatch(id -> savedBytes(cluster, id, QUIET) + savedBytes(cluster, id, RESERVED) == 0)),
+                "saved messages were not released after all consumer groups had read them");
+        require(
+                PollingWaiter.waitUntil(RELEASE_MAX, load::isReservedTopicWritable),
+                RESERVED + " rejects sends after all consumer groups have read it");
+    }
+
+    private static long savedBytes(ProcessCluster cluster, int replica, String topic) {
+        String metrics = cluster.metrics(replica);
+        if (metrics.isEmpty()) {
+            throw new IllegalStateException("replica " + replica + " does not respond");
+        }
+        return metrics.lines()
+                .filter(line -> line.startsWith("argosy_topic_saved_bytes") && line.contains("\"" + topic + "\""))
+                .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+                .sum();
+    }
+
+    private void require(boolean holds, String problem) {
+        if (!holds) {
+            problems.add(problem);
+        }
+    }
+
+    private void print(String text) {
+        out.printf(Locale.ROOT, "%4d s  %s%n", elapsedSeconds(), text);
+    }
+
+    private long elapsedSeconds() {
+        return (System.currentTimeMillis() - beganMillis) / 1000;
+    }
+
+    /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
+    private boolean report(Path folder) throws IOException {
+        Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
+        checker.anomalies()
+                .examples()
+                .forEach(example ->
+                        violations.put(example.kind(), checker.anomalies().count(example.kind())));
+        out.printf(
+                Locale.ROOT,
+                "%n%,d messages of the flood and %,d quiet messages acknowledged, %,d redeliveries; violations: %s%n",
+                floodMessages,
+                checker.acknowledgedCount(),
+                checker.redeliveries(),
+                violations.isEmpty() ? "none" : violations);
+        checker.anomalies().examples().forEach(example -> out.println(example.kind() + ": " + example.what()));
+        problems.forEach(out::println);
+        boolean passed = violations.isEmpty() && problems.isEmpty();
+        out.println(passed ? "PASSED" : "FAILED");
+
+        long stored = floodMessages + checker.acknowledgedCount();
+        ObjectMapper mapper = new ObjectMapper();
+        ObjectNode result = mapper.createObjectNode().put("scenario", SCENARIO).put("seed", seed);
+        result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", kills);
+        result.putPOJO("anomalies", violations);
+        result.putObject("faults").put("KILL", kills).put("MEMBERS", 1);
+        ObjectNode totals = result.putObject("totals").put("sent", stored).put("stored", stored);
+        totals.put("again", checker.redeliveries()).put("unknown", 0);
+        mapper.writerWithDefaultPrettyPrinter()
+                .writeValue(folder.resolve("result.json").toFile(), result);
+        return passed;
+    }
+}

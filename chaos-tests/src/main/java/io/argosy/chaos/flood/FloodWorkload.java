@@ -1,0 +1,180 @@
+package io.argosy.chaos.flood;
+
+import io.argosy.chaos.PollingWaiter;
+import io.argosy.chaos.ProcessCluster;
+import io.argosy.chaos.history.FloodHistoryChecker;
+import io.argosy.chaos.history.FloodHistoryChecker.Position;
+import io.argosy.chaos.history.TestMessageBody;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.SendReceipt;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The producers of scenario S17. One thread floods a topic, and another sends to the two quiet topics in proportion to
+ * the flood's progress, so that their messages are spread over all five fills of the log.
+ */
+final class FloodWorkload implements AutoCloseable {
+
+    static final String FLOOD = "clicks";
+    /** The quiet topic with default settings. */
+    static final String QUIET = "payments";
+    /** The quiet topic with {@code --when-full refuse} and a reserve. */
+    static final String RESERVED = "ledger";
+
+    static final int QUEUES = 4;
+    static final int FILLS = 5;
+    static final long LOG_BYTES = 64 << 20;
+    static final long RESERVE_BYTES = 2 << 20;
+
+    /**
+     * The number of rounds of quiet messages. A round sends about 5 KiB to {@link #QUIET}, 1.5 MiB in total. That is
+     * less than half of what the reserve leaves of the 6.4 MiB pool, so it fits whatever the flood claims. The messages to
+     * {@link #RESERVED} add up to 1.5 times the reserve.
+     */
+    private static final int ROUNDS = 300;
+
+    private static final int QUIET_BURST_MAX = 9;
+    private static final int QUIET_BODY_BYTES = 1 << 10;
+    private static final int RESERVED_BODY_BYTES = 10 << 10;
+    private static final int FLOOD_BODY_BYTES = 32 << 10;
+
+    private final ProcessCluster cluster;
+    private final FloodHistoryChecker checker;
+    private final SplittableRandom random;
+    private final Producer producer;
+    private final RetryingSender reserved;
+    private final AtomicLong ids = new AtomicLong();
+    private final AtomicLong floodMessages = new AtomicLong();
+    private CompletableFuture<Void> flood = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> quiet = CompletableFuture.completedFuture(null);
+    private volatile boolean stopping;
+
+    FloodWorkload(ProcessCluster cluster, ArgosyClient client, FloodHistoryChecker checker, SplittableRandom random) {
+        this.cluster = cluster;
+        this.checker = checker;
+        this.random = random;
+        this.producer = client.producer().deliveryTimeout(Duration.ofSeconds(50)).build();
+        this.reserved = new RetryingSender(cluster, checker, RESERVED);
+    }
+
+    /** Sends a message to every queue of the quiet topics. */
+    void sendFirstMessages() {
+        sendBurst(QUEUES);
+        for (int queue = 0; queue < QUEUES; queue++) {
+            sendReserved(queue);
+        }
+    }
+
+    /** @param rate the maximum number of flood messages per second */
+    void start(int rate) {
+        flood = inThread("flood", () -> flood(rate));
+        quiet = inThread("quiet", this::sendQuietMessages);
+    }
+
+    private static CompletableFuture<Void> inThread(String name, Runnable work) {
+        return CompletableFuture.runAsync(work, task -> new Thread(task, name).start());
+    }
+
+    /** Returns the acknowledged bytes of the flood as a multiple of the log limit. */
+    double fills() {
+        return (double) floodMessages.get() * FLOOD_BODY_BYTES / LOG_BYTES;
+    }
+
+    long floodMessages() {
+        return floodMessages.get();
+    }
+
+    /** Waits until the flood has filled the log so many times. Throws if a sender has failed or the flood stalls. */
+    void awaitFills(double wanted) {
+        while (fills() < wanted) {
+            long before = floodMessages.get();
+            PollingWaiter.await("a message of the flood is accepted", () -> {
+                flood.getNow(null);
+                quiet.getNow(null);
+                return floodMessages.get() > before;
+            });
+        }
+    }
+
+    /** Waits for the last quiet message, and then stops the flood. */
+    void finish() {
+        quiet.join();
+        stopping = true;
+        flood.join();
+    }
+
+    private void flood(int rate) {
+        try (RetryingSender sender = new RetryingSender(cluster, checker, FLOOD)) {
+            while (!stopping) {
+                long nextNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1) / rate;
+                long id = ids.incrementAndGet();
+                if (sender.send(id, (int) (id % QUEUES), FLOOD_BODY_BYTES).isPresent()) {
+                    floodMessages.incrementAndGet();
+                }
+                PollingWaiter.pause(TimeUnit.NANOSECONDS.toMillis(nextNanos - System.nanoTime()));
+            }
+        }
+    }
+
+    private void sendQuietMessages() {
+        for (int round = 0; round < ROUNDS; round++) {
+            double dueAtFills = (double) FILLS * round / ROUNDS;
+            PollingWaiter.await("the flood continues", () -> stopping || fills() >= dueAtFills);
+            if (stopping) {
+                return;
+            }
+            sendBurst(1 + random.nextInt(QUIET_BURST_MAX));
+            sendReserved(random.nextInt(QUEUES));
+        }
+    }
+
+    /** Sends several messages at once with the Argosy Java client, so that queues share log entries. */
+    private void sendBurst(int count) {
+        Map<Long, CompletableFuture<SendReceipt>> receipts = new LinkedHashMap<>();
+        int firstQueue = random.nextInt(QUEUES);
+        for (int i = 0; i < count; i++) {
+            long id = ids.incrementAndGet();
+            receipts.put(
+                    id,
+                    producer.sendAsync(Message.builder(QUIET, TestMessageBody.of(id, QUIET_BODY_BYTES))
+                            .queueIndex((firstQueue + i) % QUEUES)
+                            .build()));
+        }
+        receipts.forEach((id, future) -> {
+            SendReceipt receipt = future.join();
+            checker.acknowledged(
+                    QUIET, id, QUIET_BODY_BYTES, new Position(receipt.queue().queueId(), receipt.queueOffset()));
+        });
+    }
+
+    private void sendReserved(int queue) {
+        long id = ids.incrementAndGet();
+        reserved.send(id, queue, RESERVED_BODY_BYTES)
+                .ifPresent(
+                        offset -> checker.acknowledged(RESERVED, id, RESERVED_BODY_BYTES, new Position(queue, offset)));
+    }
+
+    /** Tries to send one more message to the topic with the reserve, which no consumer group is expected to read. */
+    boolean isReservedTopicWritable() {
+        OptionalLong offset = reserved.send(ids.incrementAndGet(), 0, RESERVED_BODY_BYTES);
+        return offset.isPresent();
+    }
+
+    @Override
+    public void close() {
+        stopping = true;
+        // Failures of the senders were already thrown to the caller, or follow from the failure that ends the run.
+        CompletableFuture.allOf(flood, quiet).exceptionally(failure -> null).join();
+        reserved.close();
+        producer.close();
+    }
+}

@@ -1,0 +1,141 @@
+package io.argosy.chaos.history;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Checks that a busy topic neither evicts nor blocks a quiet one. It knows only what the clients sent and received. The
+ * caller must keep the backlogs of the quiet topics within their shares of the reserve pool, so no deletion of an
+ * unread message is excused. Thread-safe.
+ */
+public final class FloodHistoryChecker {
+
+    /** The tolerance around a reserve, because a message takes more space in the log than its body. */
+    private static final double RESERVE_TOLERANCE = 0.2;
+
+    /** The queue and offset of a message. */
+    public record Position(int queue, long offset) {}
+
+    /** A consumer group and the topic that it reads. */
+    public record Subscription(String group, String topic) {}
+
+    private record Stored(String topic, Position position) {}
+
+    private static final class Progress {
+        final Set<Long> received = new HashSet<>();
+        final Map<Integer, Long> highestOffsets = new HashMap<>();
+    }
+
+    private final Map<String, Long> reserves;
+    private final Map<Long, Stored> messages = new TreeMap<>();
+    private final Map<String, Long> bodyBytes = new HashMap<>();
+    private final Map<Subscription, Progress> subscriptions = new HashMap<>();
+    private final Set<String> reachedReserve = new HashSet<>();
+    private final AnomalyCollector anomalies = new AnomalyCollector();
+    private long redeliveries;
+
+    /** @param reserves the reserve in bytes of each topic with {@code --when-full refuse} */
+    public FloodHistoryChecker(Map<String, Long> reserves) {
+        this.reserves = Map.copyOf(reserves);
+    }
+
+    public AnomalyCollector anomalies() {
+        return anomalies;
+    }
+
+    private void report(GuaranteeViolation kind, String what, long id) {
+        anomalies.add(kind, what, id, 0);
+    }
+
+    /** Records that a send to a quiet topic was acknowledged. */
+    public synchronized void acknowledged(String topic, long id, int sizeBytes, Position position) {
+        messages.put(id, new Stored(topic, position));
+        long bytes = bodyBytes.merge(topic, (long) sizeBytes, Long::sum);
+        if (reserves.containsKey(topic) && bytes > (1 + RESERVE_TOLERANCE) * reserves.get(topic)) {
+            report(GuaranteeViolation.OVER_RESERVE, topic + " has accepted " + bytes + " bytes", id);
+        }
+    }
+
+    /** Records that the broker rejected a send for lack of space. Only a topic that has filled its reserve may see that. */
+    public synchronized void rejected(String topic, String reason) {
+        long bytes = bodyBytes.getOrDefault(topic, 0L);
+        if (reserves.containsKey(topic) && bytes >= (1 - RESERVE_TOLERANCE) * reserves.get(topic)) {
+            reachedReserve.add(topic);
+        } else {
+            report(GuaranteeViolation.BLOCKED, "a send to " + topic + ": " + reason, -1);
+        }
+    }
+
+    /** Returns whether a send to the topic was rejected because its reserve was full. */
+    public synchronized boolean hasReachedReserve(String topic) {
+        return reachedReserve.contains(topic);
+    }
+
+    /**
+     * Records a delivery. The acknowledgement of the send must have been recorded.
+     *
+     * @param position the position that the client reports, or empty if its API does not
+     * @param firstAttempt false if the broker had delivered the message before, which excuses a change of order
+     */
+    public synchronized void received(
+            Subscription subscription, byte[] body, Optional<Position> position, boolean firstAttempt) {
+        OptionalLong parsed = TestMessageBody.id(body);
+        if (parsed.isEmpty()) {
+            report(GuaranteeViolation.CORRUPT, "a message to " + subscription.group, -1);
+            return;
+        }
+        long id = parsed.getAsLong();
+        String what = "message " + id + " to " + subscription.group;
+        Stored stored = messages.get(id);
+        if (stored == null || !stored.topic.equals(subscription.topic)) {
+            report(GuaranteeViolation.PHANTOM, what, id);
+            return;
+        }
+        if (position.isPresent() && !position.get().equals(stored.position)) {
+            report(GuaranteeViolation.MOVED, what + " has " + position.get() + " instead of " + stored.position, id);
+        }
+        Progress progress = progress(subscription);
+        if (!progress.received.add(id)) {
+            redeliveries++;
+            return;
+        }
+        long highest = progress.highestOffsets.merge(stored.position.queue, stored.position.offset, Math::max);
+        if (firstAttempt && stored.position.offset < highest) {
+            report(GuaranteeViolation.DISORDER, what + " with " + stored.position + " follows offset " + highest, id);
+        }
+    }
+
+    private Progress progress(Subscription subscription) {
+        return subscriptions.computeIfAbsent(subscription, any -> new Progress());
+    }
+
+    /** Returns the IDs of the acknowledged messages that the consumer group has not received. */
+    public synchronized List<Long> missing(Subscription subscription) {
+        Set<Long> received = progress(subscription).received;
+        return messages.entrySet().stream()
+                .filter(message -> message.getValue().topic.equals(subscription.topic))
+                .map(Map.Entry::getKey)
+                .filter(id -> !received.contains(id))
+                .toList();
+    }
+
+    /** Reports the messages that the consumer group has not received, although it had enough time. */
+    public synchronized void finished(Subscription subscription) {
+        missing(subscription)
+                .forEach(id -> report(GuaranteeViolation.UNDELIVERED, "message " + id + " to " + subscription.group, id));
+    }
+
+    public synchronized long acknowledgedCount() {
+        return messages.size();
+    }
+
+    public synchronized long redeliveries() {
+        return redeliveries;
+    }
+}
