@@ -16,6 +16,7 @@ public final class BenchMain {
                 .addSubcommand(new BenchPlanCommand())
                 .addSubcommand(new CompareCommand())
                 .addSubcommand(new BackupBenchmarkCommand())
+                .addSubcommand(new ReserveBenchmarkCommand())
                 .addSubcommand(new LoadWorkerCommand())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .execute(args));

@@ -67,6 +67,27 @@ final class ProcStatReader {
                 .orElseGet(OptionalDouble::empty);
     }
 
+    /** Returns the CPU seconds of the running threads of a process whose names begin with one of the prefixes. */
+    double threads(long pid, List<String> prefixes) throws IOException {
+        double seconds = 0;
+        try (DirectoryStream<Path> threads = Files.newDirectoryStream(proc.resolve(pid + "/task"))) {
+            for (Path thread : threads) {
+                try {
+                    if (prefixes.stream().anyMatch(Files.readString(thread.resolve("comm"))::startsWith)) {
+                        // Unlike stat, this file counts nanoseconds.
+                        String nanos = Files.readString(thread.resolve("schedstat")).split(" ", 2)[0];
+                        seconds += Long.parseLong(nanos) / 1e9;
+                    }
+                } catch (IOException e) {
+                    if (Files.exists(thread)) {
+                        throw e;
+                    }
+                }
+            }
+        }
+        return seconds;
+    }
+
     /** Returns the resident memory of a process in MiB, or empty if it has exited. */
     OptionalDouble residentMebibytes(long pid) {
         return mebibytes(pid, "VmRSS:");

@@ -18,7 +18,7 @@ class ScriptOptionsTest {
     @ParameterizedTest
     @CsvSource(quoteCharacter = '"', delimiter = '|', textBlock = """
             chaos.sh --rate               | --rate needs a number from 10 to 20000
-            chaos.sh --scenario S17       | --scenario takes S1 to S16, not 'S17'
+            chaos.sh --scenario S18       | --scenario takes S1 to S17, not 'S18'
             chaos.sh --unread 100         | --unread is for --scenario S15
             chaos.sh --max-gap 1000       | --max-gap is for --scenario S15
             chaos.sh --table              | --table needs folders of runs
@@ -31,6 +31,7 @@ class ScriptOptionsTest {
             loads.sh --minutes 0          | --minutes takes a number from 1 to 1000, not '0'
             quickstart.sh --messages 0    | --messages takes a number from 1 to 999999999, not '0'
             bench-backup.sh --parts x     | --parts takes latency, memory, replay and promotion, not 'x'
+            bench-reserve.sh --parts x    | --parts takes accounting, latency and memory, not 'x'
             bench.sh --runs               | --runs needs a number from 1 to 1000000
             """)
     void aWrongOptionEndsWithTwoAndOneLine(String call, String line) throws Exception {
@@ -46,7 +47,7 @@ class ScriptOptionsTest {
 
     /** These scripts wipe their folder first. */
     @ParameterizedTest
-    @ValueSource(strings = {"chaos.sh", "catchup.sh", "loads.sh", "bench-backup.sh"})
+    @ValueSource(strings = {"chaos.sh", "catchup.sh", "loads.sh", "bench-backup.sh", "bench-reserve.sh"})
     void aClusterThatNoSuchRunMadeIsNotTouched(String script, @TempDir Path folder) throws Exception {
         Path cluster = Files.writeString(folder.resolve("cluster.env"), "nodes=3\n");
         Process process = new ProcessBuilder("bash", "../scripts/" + script, "--dir", folder.toString())

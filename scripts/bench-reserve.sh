@@ -1,0 +1,92 @@
+#!/usr/bin/env bash
+# Measures the accounting of bytes per topic and the reserve pool, on dedicated clusters.
+[ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
+set -euo pipefail
+. "$(dirname "$0")/own-cluster.sh"
+
+usage() {
+  cat <<'EOF'
+Usage: scripts/bench-reserve.sh [--parts PART,...] [--rate MB] [--queues N] [--rounds N] [--time-percent N] [--dir DIR]
+                                [--base-port PORT]
+
+Measures what it costs to protect quiet topics from a busy one, and prints every round and the medians. Each part takes up to
+four minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
+
+  --parts P,...      run only these parts (default: all)
+                       accounting  throughput and CPU time with and without counting the bytes of each topic
+                       latency     p99 of sends while the reserve pool is empty, filling and full
+                       memory      the broker's memory with a full pool of 100 MiB and of 1 GiB
+  --rate MB          latency: the load in MB/s (default 40)
+  --queues N         accounting: the number of queues (default 64)
+  --rounds N         rounds per part (default 12 for accounting, 4 for latency; memory has one)
+  --time-percent N   reduce all durations and data sizes to N percent to try the command out
+  --dir DIR          data, logs and results.txt (default ./data/bench-reserve)
+  --base-port PORT   first of the 60 ports that the servers use (default 24800)
+
+Exit codes: 1 if a send failed, the leader changed or the quiet topic was not saved, 2 for an invalid option.
+EOF
+}
+
+dir=$PWD/data/bench-reserve base_port=24800 parts=accounting,latency,memory options=()
+while [ $# -gt 0 ]; do
+  case $1 in
+    --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
+    --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
+    --parts) need "$1" "names with commas" "${2:-}"; parts=$2; shift 2 ;;
+    --rate | --rounds) need_number "$1" 1 1000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
+    --queues) need_number "$1" 1 65536 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
+    --time-percent) need_number "$1" 40 100 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
+    -h | --help) usage; exit 0 ;;
+    *) refuse "unknown option $1" ;;
+  esac
+done
+for part in ${parts//,/ }; do
+  case $part in
+    accounting | latency | memory) ;;
+    *) refuse "--parts takes accounting, latency and memory, not '$part'" ;;
+  esac
+done
+require_own_folder "$dir"
+
+. scripts/toolchain.sh
+ensure_toolchain
+. scripts/build.sh
+build_argosy
+
+mkdir -p "$dir"
+echo "made by $ARGOSY_CALLER, which deletes its clusters" >"$dir/own-cluster"
+if [ -e "$dir/lock" ] && kill -0 "$(cat "$dir/lock")" 2>/dev/null; then
+  echo "another benchmark (process $(cat "$dir/lock")) is using $dir" >&2
+  exit 1
+fi
+echo $$ >"$dir/lock"
+
+process=''
+delete_clusters() {
+  wipe_cluster "$dir/primary"
+  wipe_cluster "$dir/held"
+  rm -rf "$dir/primary" "$dir/held"
+}
+at_end() {
+  trap '' INT TERM
+  # The process group includes any script that is starting a cluster.
+  [ -z "$process" ] || kill -KILL -- "-$process" 2>/dev/null || true
+  delete_clusters
+  rm -f "$dir/lock"
+}
+trap at_end EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM
+# A run that was killed can have left servers running.
+delete_clusters
+
+commit=$(git rev-parse --short HEAD 2>/dev/null || echo unknown)
+[ -z "$(git status --porcelain --untracked-files=no -- . ':!*.md' 2>/dev/null)" ] || commit=$commit+
+echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: ${options[*]:-none}" | tee -a "$dir/results.txt"
+
+setsid "$(java_of_a_jdk)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData -cp "tools/cli/target/argosy-cli/lib/*" \
+  io.argosy.benchmarks.BenchMain reserve --dir "$dir" --base-port "$base_port" --parts "$parts" \
+  ${options[@]+"${options[@]}"} > >(tee -a "$dir/results.txt") &
+process=$!
+# A signal interrupts this wait, but not a command in the foreground.
+wait "$process"
