@@ -10,7 +10,7 @@ usage() {
   sed "s:scripts/simulate.sh:$command:" <<'USAGE'
 Usage: scripts/simulate.sh [--seeds N] [--from S] [--minutes M] [--jobs J] [--resume] [--twice] [--dir DIR] [PLAN]
        scripts/simulate.sh --seed S [--log] [PLAN]
-       scripts/simulate.sh --judge [--seeds N] [--from S] [--minutes M] [--jobs J] [--sums FILE]
+       scripts/simulate.sh --judge [--seeds N] [--from S] [--minutes M] [--jobs J] [--theme T] [--sums FILE]
        scripts/simulate.sh --judge --seed S [--steps L]
 
 A campaign runs many seeds:
@@ -34,6 +34,7 @@ Both:
 --judge simulates the broker's leader layer with clients and operators, and checks the history against the documented
 guarantees (default 300 seeds). For each violation it prints the shortest history and the command that replays it:
   --steps L     comma-separated numbers of the steps to run
+  --theme T     skip the seeds that have another theme than T, such as FLOOD; an invalid theme prints the list
   --sums FILE   record a checksum of each seed's log in FILE, or compare with the recorded checksums. A refactoring must
                 leave them unchanged
 
@@ -65,7 +66,7 @@ while [ $# -gt 0 ]; do
       [ "$1" != --voters ] || [ "$2" -le 7 ] || refuse "--voters takes 1 to 7, not $2"
       options+=("$1" "$2"); shift 2 ;;
     --judge) judge=1; shift ;;
-    --dir | --shape | --without | --strikes | --steps | --sums)
+    --dir | --shape | --without | --strikes | --steps | --sums | --theme)
       [ -n "${2:-}" ] || refuse "$1 needs a value"
       options+=("$1" "$2"); shift 2 ;;
     --state) state=${2:-}; shift $(($# > 1 ? 2 : 1)) ;;
@@ -87,6 +88,7 @@ if [ -n "$judge" ]; then
 else
   [[ " ${options[*]-} " != *" --steps "* ]] || refuse "--steps goes with --judge"
   [[ " ${options[*]-} " != *" --sums "* ]] || refuse "--sums goes with --judge"
+  [[ " ${options[*]-} " != *" --theme "* ]] || refuse "--theme goes with --judge"
 fi
 
 if [ -d "$home/sim/classes" ]; then

@@ -23,6 +23,7 @@ public final class Judge {
     private final Sends sends = new Sends();
     private final Readers readers = new Readers(sends);
     private final BackupChecker backup = new BackupChecker();
+    private final ReserveChecker reserves = new ReserveChecker(readers);
     private final List<Line> story = new ArrayList<>();
     private final Set<String> shortened = new HashSet<>();
     private long now;
@@ -94,6 +95,13 @@ public final class Judge {
     public void refused(String id) {
         tell(id + " is refused", id);
         sends.refused(id);
+    }
+
+    /** An attempt to send has got the error TOO_MANY_REQUESTS. */
+    public void isBusy(String topic, String reason) {
+        if (readers.isCalm(now)) {
+            reserves.rejected(now, topic, sends.waitingIn(topic), reason);
+        }
     }
 
     public void sendUnknown(String id) {
@@ -310,6 +318,9 @@ public final class Judge {
     public void becomesLetter(String group, String id, boolean expired) {
         tell(id + " is a dead letter of " + group + (expired ? ", because it is about to be deleted" : ""), id);
         lastLetterMillis = now;
+        if (expired) {
+            sends.of(id).place.ifPresent(at -> reserves.expires(now, at.topic(), at.queue(), at.offset()));
+        }
         readers.becomesLetter(now, group, id, expired);
     }
 
@@ -331,6 +342,12 @@ public final class Judge {
         readers.sought(now, group, topic, offsets);
     }
 
+    /** A consumer reads the topic by offset, and never commits one. */
+    public void beginsToPull(String reader, String topic) {
+        tell(reader + " begins to pull from " + topic);
+        readers.beginsToPull(topic);
+    }
+
     /** A consumer that knows its place read the queue from one offset to another, and got these. */
     public void pulls(String reader, String topic, int queue, long from, List<String> ids, long next) {
         if (!ids.isEmpty()) {
@@ -347,6 +364,7 @@ public final class Judge {
     /** For a day. What the leader alone knew of the topic is lost. */
     public void deletes(String topic) {
         tell("an operator deletes " + topic);
+        reserves.exempt(topic);
         readers.leaderIsLost(now);
     }
 
@@ -368,6 +386,7 @@ public final class Judge {
     public void shortens(String topic) {
         tell("an operator shortens the retention of " + topic);
         shortened.add(topic);
+        reserves.exempt(topic);
     }
 
     /**
@@ -382,6 +401,7 @@ public final class Judge {
                 offset,
                 keptSinceMillis,
                 shortened.contains(topic) ? Rule.SHORTENED : Rule.KEPT);
+        reserves.deleted(now, topic, queue, offset);
     }
 
     // ---- the end
@@ -414,6 +434,10 @@ public final class Judge {
 
     private static String seconds(long millis) {
         return millis / 1000 + " s";
+    }
+
+    public ReserveChecker reserves() {
+        return reserves;
     }
 
     public BackupChecker backup() {

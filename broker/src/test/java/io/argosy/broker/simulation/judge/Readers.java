@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Messages from their place in a queue to the consumers of each group. */
-final class Readers {
+final class Readers implements ReserveChecker.Consumption {
 
     /**
      * What a consumer got last may not have reached it, as far as the servers can know: it may come again although it
@@ -265,6 +265,7 @@ final class Readers {
     /** By topic and message group. */
     private final Map<String, String> queueOf = new HashMap<>();
 
+    private final Set<String> pulledTopics = new HashSet<>();
     private final Overtakings overtakings = new Overtakings();
     private final Outages outages = new Outages();
 
@@ -995,6 +996,75 @@ final class Readers {
         trimmed.merge(queueName, offset, Math::max);
     }
 
+    void beginsToPull(String topic) {
+        pulledTopics.add(topic);
+    }
+
+    /** Returns whether no known fault has an effect any more. */
+    boolean isCalm(long now) {
+        return now > servingMillis + ON_ITS_WAY_MILLIS;
+    }
+
+    @Override
+    public boolean isSurelyUnread(ReserveChecker.Stored message, long sinceMillis) {
+        List<Group> reading = groupsOf(message.topic());
+        if (reading.isEmpty()) {
+            // The topic may be a dead-letter queue, which a redrive reads.
+            return groups.values().stream().noneMatch(group -> group.sendsBack);
+        }
+        Fate fate = sends.of(message.id());
+        // The broker may not know a consumer group yet that has just begun.
+        return isCurrentCopy(fate, message)
+                && (reading.stream().allMatch(group -> hasNotRead(group, fate))
+                        || reading.stream()
+                                .filter(group ->
+                                        group.answeredMillis.getOrDefault(message.topic(), Long.MAX_VALUE) < sinceMillis)
+                                .anyMatch(group -> hasNotRead(group, fate)));
+    }
+
+    private boolean hasNotRead(Group group, Fate fate) {
+        Course course = group.course(fate.sent.id());
+        String topic = fate.sent.topic();
+        return course.done == Done.NO
+                && !course.letter
+                && !group.latest
+                && !group.soughtMillis.containsKey(topic)
+                && readers.values().stream()
+                        .filter(reader -> group(reader.group) == group && reader.wants.containsKey(topic))
+                        .allMatch(reader -> reader.wants(fate.sent));
+    }
+
+    @Override
+    public boolean isSurelyRead(ReserveChecker.Stored message, long sinceMillis) {
+        List<Group> reading = groupsOf(message.topic());
+        return !reading.isEmpty()
+                && !pulledTopics.contains(message.topic())
+                && isCurrentCopy(sends.of(message.id()), message)
+                && reading.stream().allMatch(group -> {
+                    Course course = group.course(message.id());
+                    return !group.soughtMillis.containsKey(message.topic())
+                            && (course.letter
+                                    ? course.letterMillis < sinceMillis
+                                    : course.done == Done.YES && course.doneMillis < sinceMillis);
+                });
+    }
+
+    /** Returns the consumer groups that have had a consumer of the topic. */
+    private List<Group> groupsOf(String topic) {
+        return readers.values().stream()
+                .filter(reader -> reader.wants.containsKey(topic))
+                .map(reader -> group(reader.group))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns false if a redrive has stored the message again. */
+    private static boolean isCurrentCopy(Fate fate, ReserveChecker.Stored message) {
+        return fate.place
+                .filter(at -> at.queue() == message.queue() && at.offset() == message.offset())
+                .isPresent();
+    }
+
     /** Where the queue begins. */
     long trimmed(String queueName) {
         return trimmed.getOrDefault(queueName, 0L);
@@ -1002,7 +1072,7 @@ final class Readers {
 
     /** Names of the consumers that had the message, or would have wanted it in a group that the text names. */
     List<String> concerned(String id, String text) {
-        if (id.isEmpty()) {
+        if (!sends.contains(id)) {
             return readers.keySet().stream().filter(text::contains).toList();
         }
         Fate fate = sends.of(id);

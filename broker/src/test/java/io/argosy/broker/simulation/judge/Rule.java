@@ -58,6 +58,15 @@ public enum Rule {
     KEPT(
             "concepts/retention.md#when-messages-are-deleted",
             "A message is kept for the retention period unless the log is nearly full."),
+    PROTECTED(
+            "concepts/retention.md#when-messages-are-deleted",
+            "A topic whose unread messages fit its share of the reserve pool loses none of them for lack of space."),
+    SAVED(
+            "concepts/retention.md#when-messages-are-deleted",
+            "Every replica serves all retained messages, including saved ones, with their offsets."),
+    NOT_BLOCKED(
+            "concepts/retention.md#when-messages-are-deleted",
+            "A stalled consumer group on a topic with a reserve stops the sends to no other topic."),
     PULLED("concepts/guarantees.md#ordering", "A pull consumer receives every message of a queue, in order."),
     ALL_FAIL(
             "guides/retries-and-dlq.md#backoff-when-all-messages-fail",

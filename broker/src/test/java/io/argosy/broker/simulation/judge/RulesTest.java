@@ -212,6 +212,18 @@ class RulesTest {
                 stored(judge, "m1", "", 0);
                 judge.trimmed("t", 0, 1, 0);
             }),
+            Map.entry(Rule.PROTECTED, judge -> {
+                besideAFlood(judge, 500);
+                judge.trimmed("t", 0, 1, Long.MAX_VALUE);
+            }),
+            Map.entry(Rule.SAVED, judge -> {
+                besideAFlood(judge, 500);
+                judge.reserves().serves("2", "t", 0, List.of());
+            }),
+            Map.entry(Rule.NOT_BLOCKED, judge -> {
+                besideAFlood(judge, 500);
+                judge.at(60_000).isBusy("flood", "the log is full");
+            }),
             Map.entry(Rule.PULLED, judge -> {
                 stored(judge, "m1", "", 0);
                 stored(judge, "m2", "", 1);
@@ -226,6 +238,14 @@ class RulesTest {
         send(judge, id, messageGroup);
         judge.stands(id, "t", 0, offset);
         judge.stored(id, offset);
+    }
+
+    /** Stores one message beside a flood. The pool has 1,000 bytes, so the topic's share is at least 500. */
+    private static void besideAFlood(Judge judge, long entryBytes) {
+        judge.reserves().hasPool(10_000, Long.MAX_VALUE);
+        judge.reserves().isFlood("flood");
+        stored(judge, "m1", "", 0);
+        judge.reserves().stored("m1", "t", 0, 0, entryBytes, 1_000);
     }
 
     private static void consumer(Judge judge, String name) {
@@ -293,6 +313,35 @@ class RulesTest {
                     judge.at(3_000).unfinished();
                 })
                 .doesNotThrowAnyException();
+    }
+
+    @Test
+    void aTopicThatMayExceedItsShareMayLoseUnreadMessages() {
+        Judge judge = judge();
+        besideAFlood(judge, 501);
+
+        assertThatCode(() -> judge.trimmed("t", 0, 1, Long.MAX_VALUE)).doesNotThrowAnyException();
+    }
+
+    @Test
+    void aMessageIsProtectedUntilTheSlowestConsumerGroupMayHaveReadIt() {
+        for (boolean hasSlowGroup : List.of(false, true)) {
+            Judge judge = judge();
+            besideAFlood(judge, 500);
+            consumer(judge, "C1");
+            judge.hears("C1", 1_000, Map.of("m1", "h1"), 60_000);
+            judge.acknowledges("C1", "m1", "h1");
+            if (hasSlowGroup) {
+                judge.group("slow", 2, false);
+                judge.begins("C2", "slow", Map.of("t", Set.of()), "");
+                judge.answered("C2", "t");
+            }
+
+            Broken broken =
+                    catchThrowableOfType(Broken.class, () -> judge.at(60_000).trimmed("t", 0, 1, Long.MAX_VALUE));
+
+            assertThat(broken != null).isEqualTo(hasSlowGroup);
+        }
     }
 
     @Test

@@ -76,8 +76,19 @@ final class Sends {
         return fate;
     }
 
+    boolean contains(String id) {
+        return fates.containsKey(id);
+    }
+
     Iterable<Fate> all() {
         return fates.values();
+    }
+
+    /** Returns the number of delayed and transactional messages that were sent to the topic and are in no queue. */
+    long waitingIn(String topic) {
+        return fates.values().stream()
+                .filter(fate -> fate.sent.topic().equals(topic) && fate.waits() && fate.place.isEmpty())
+                .count();
     }
 
     void sends(Sent sent) {

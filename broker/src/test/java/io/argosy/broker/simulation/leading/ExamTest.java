@@ -407,6 +407,12 @@ class ExamTest {
                         "double share = (double) status.logBytes() / logBytesMax;",
                         "double share = 2.0 * status.logBytes() / logBytesMax;",
                         6),
+                new Fault(Rule.PROTECTED, "a trim ignores protection", "leader/retention/LogRetention.java", "plan.map(TrimPlan::toSave).orElse(List.of())", "List.of()", 12),
+                new Fault(Rule.PROTECTED, "a trim follows a saving that was not applied", "leader/retention/PreTrimCopier.java", "!(outcome instanceof Outcome.Done<Object> done) || Boolean.FALSE.equals(done.result())", "outcome instanceof Outcome.Done<Object> done && Boolean.FALSE.equals(done.result())", 172),
+                new Fault(Rule.PROTECTED, "saved messages are released before they are read", "leader/retention/SavedMessageReleaser.java", "return first < queue.firstOffset() ? Long.MAX_VALUE : first;", "return first < queue.firstOffset() ? Long.MAX_VALUE : first + 1;", 12),
+                new Fault(Rule.SAVED, "the applier lets a trim pass the saved messages of a queue", "state/queue/QueueIndex.java", "saved.trimmable(Math.min(command.upToIndex(), entry.index()))", "Math.min(command.upToIndex(), entry.index())", 12),
+                new Fault(Rule.SAVED, "saved messages are missing after a snapshot", "state/queue/QueueIndex.java", "saved.reload();", "", 44),
+                new Fault(Rule.NOT_BLOCKED, "a topic with a reserve blocks the trim instead of being saved", "leader/retention/ReserveAllocation.java", "return new TrimPlan(", "saved.stream().filter(Demand::holdsLog).forEach(unprotected::add); toleratedIds.clear(); return new TrimPlan(", 12),
                 new Fault(
                         Rule.PULLED,
                         "a pull leaves out a message after each answer",

@@ -143,6 +143,7 @@ final class GroupLog {
                 .isPresent();
         if (hears) {
             log.follows(term, leader.get().machine().id());
+            log.catchUpFrom(leader.get());
             log.learns(lastIndex());
         } else if (leader.filter(newest -> newest == log).isEmpty() || !reachesMajority(log.machine())) {
             log.hearsNothing();

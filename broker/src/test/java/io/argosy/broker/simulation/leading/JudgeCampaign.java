@@ -28,12 +28,14 @@ public final class JudgeCampaign {
     private final AtomicLong next;
     private final long end;
     private final long endNanos;
+    private final Optional<Script.Theme> theme;
     private final AtomicLong done = new AtomicLong();
     private final AtomicLong events = new AtomicLong();
     private final Map<Rule, Integer> broken = new ConcurrentSkipListMap<>();
     private final Map<Long, Long> sums = new ConcurrentSkipListMap<>();
 
-    private JudgeCampaign(long from, long count, long endNanos) {
+    private JudgeCampaign(long from, long count, long endNanos, Optional<Script.Theme> theme) {
+        this.theme = theme;
         this.next = new AtomicLong(from);
         this.end = from + count;
         this.endNanos = endNanos;
@@ -56,6 +58,7 @@ public final class JudgeCampaign {
         Optional<Long> seed = Optional.empty();
         Optional<Set<Integer>> steps = Optional.empty();
         Optional<Path> sums = Optional.empty();
+        Optional<Script.Theme> theme = Optional.empty();
         for (int i = 0; i < args.length; i += 2) {
             if (i + 1 == args.length) {
                 throw new IllegalArgumentException(args[i] + " needs a value");
@@ -75,6 +78,7 @@ public final class JudgeCampaign {
                     endNanos = System.nanoTime()
                             + Duration.ofMinutes(Long.parseLong(value)).toNanos();
                 }
+                case "--theme" -> theme = Optional.of(theme(value));
                 case "--jobs" -> jobs = Integer.parseInt(value);
                 default -> throw new IllegalArgumentException("unknown option " + args[i]);
             }
@@ -82,9 +86,17 @@ public final class JudgeCampaign {
         if (seed.isPresent()) {
             return one(seed.get(), steps);
         }
-        JudgeCampaign campaign = new JudgeCampaign(from, count, endNanos);
+        JudgeCampaign campaign = new JudgeCampaign(from, count, endNanos, theme);
         int result = campaign.run(jobs);
         return sums.isPresent() ? Math.max(result, campaign.compare(sums.get())) : result;
+    }
+
+    private static Script.Theme theme(String name) {
+        return Arrays.stream(Script.Theme.values())
+                .filter(theme -> theme.name().equalsIgnoreCase(name))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "--theme takes one of " + Arrays.toString(Script.Theme.values()) + ", not '" + name + "'"));
     }
 
     private static Integer step(String number) {
@@ -162,6 +174,9 @@ public final class JudgeCampaign {
         for (long seed = next.getAndIncrement();
                 seed < end && System.nanoTime() - endNanos < 0;
                 seed = next.getAndIncrement()) {
+            if (theme.isPresent() && theme.get() != Script.Theme.of(seed)) {
+                continue;
+            }
             Trial trial = Trial.of(Script.of(seed));
             done.incrementAndGet();
             events.addAndGet(trial.events());

@@ -54,6 +54,8 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
     private static final long HOUSE_NANOS = 500 * VirtualTime.MILLI;
     private static final long REPORT_NANOS = VirtualTime.SECOND;
     private static final int SEGMENT_BYTES = 4 << 10;
+    /** The size of a {@link ReplicaLog}'s file that holds messages of a {@link Flood}. */
+    private static final int FLOOD_SEGMENT_BYTES = 17 << 10;
 
     private final World world;
     private final Machine machine;
@@ -94,7 +96,7 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
                                 new AutoCreate(world.plan().topicsAppear(), 2),
                                 world.plan().retention()),
                         Duration.ofDays(7),
-                        RetentionConfig.of(LogCapacity.fixed(world.plan().logBytesMax()), SEGMENT_BYTES),
+                        RetentionConfig.of(LogCapacity.fixed(world.plan().logBytesMax()), world.plan().hasFlood() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
                         this,
                         this,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
@@ -122,6 +124,14 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
         state.queues().onAdvance((topicId, queueId, end) -> world.places().advanced(this, topicId, queueId, end));
         leading.begin(source -> questions = source, ProducerRpcMethods::statusCheck, lifecycle);
         leading.leadership().onChange(() -> run(0, () -> world.doors().leadershipChanged(this)));
+        if (world.plan().hasFlood()) {
+            // As in production, growth triggers a check. A flood could otherwise fill the log between two checks.
+            state.machine().onApplied(entries -> {
+                if (leading.retention().isCheckDueAfter(entries)) {
+                    run(random.nextLong(REACTION_NANOS), this::checkRetention);
+                }
+            });
+        }
         run(random.nextLong(HOUSE_NANOS), this::keepHouse);
         run(random.nextLong(REPORT_NANOS), this::report);
         run(random.nextLong(REPORT_NANOS), this::askProducers);
@@ -150,6 +160,10 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
 
     boolean isAlive() {
         return alive;
+    }
+
+    World world() {
+        return world;
     }
 
     Machine machine() {
@@ -189,11 +203,15 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
             state.machine().flush();
         }
         if (random.nextInt(6) == 0 || leading.retention().isShortOfSpace()) {
-            world.backup().retentionSees(log.share());
-            leading.retention().check();
+            checkRetention();
         }
         leading.runChecks(peer -> CompletableFuture.completedFuture(world.levelKnownTo(peer)));
         run(world.rest(HOUSE_NANOS), this::keepHouse);
+    }
+
+    private void checkRetention() {
+        world.backup().retentionSees(log.share());
+        leading.retention().check();
     }
 
     /** As replicas tell the leader of their clients. */

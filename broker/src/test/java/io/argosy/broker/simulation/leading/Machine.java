@@ -15,7 +15,7 @@ final class Machine implements InstantSource {
     private final World world;
     private final ReplicaId id;
     private final SplittableRandom random;
-    private InMemoryStateStore store = new InMemoryStateStore();
+    private InMemoryStateStore store;
     private long firstIndex = 1;
     private Optional<Life> life = Optional.empty();
 
@@ -30,6 +30,7 @@ final class Machine implements InstantSource {
         this.world = world;
         this.id = new ReplicaId(number);
         this.random = random;
+        this.store = new InMemoryStateStore(world.snapshots());
     }
 
     ReplicaId id() {

@@ -1,5 +1,8 @@
 package io.argosy.broker.simulation.leading;
 
+import java.util.List;
+import java.util.ArrayList;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.log.MessageLog;
 import io.argosy.broker.state.queue.QueueReader;
@@ -19,12 +22,14 @@ final class Places {
     private static final double TRIM_SHARE = 0.70;
 
     private static final long TRIM_MILLIS = 15_000;
+    private static final long READ_INTERVAL_MILLIS = 2_000;
 
     private final World world;
     private final Map<String, Long> ends = new TreeMap<>();
     private final Map<String, Long> begins = new TreeMap<>();
     private long fullMillis = Long.MIN_VALUE / 2;
     private long lookedAtIndex;
+    private long readMillis;
 
     Places(World world) {
         this.world = world;
@@ -34,27 +39,48 @@ final class Places {
         TopicView topic = life.state().topics().stored(topicId).orElseThrow();
         String queue = topic.name() + "/" + queueId;
         long from = ends.getOrDefault(queue, 0L);
-        if (end <= from) {
+        if (end <= from || topic.name().equals(Flood.TOPIC)) {
             return;
         }
         ends.put(queue, end);
+        read(life, topicId, queueId, from, end).forEach(stored -> tell(topic.name(), queueId, stored));
+    }
+
+    /** Returns the retained messages in a range of offsets, up to the first one that the replica cannot read. */
+    private static List<StoredMessage> read(Life life, int topicId, int queueId, long from, long end) {
         QueueReader reader = new QueueReader(
-                new MessageLog(life.log()::everything),
-                life.state().topics(),
-                life.state().saved());
-        for (StoredMessage stored : reader.read(
-                        topicId,
-                        queueId,
-                        life.state().queues().locate(topicId, queueId, from, (int) (end - from)),
-                        Long.MAX_VALUE)
-                .join()) {
-            tell(topic.name(), queueId, stored);
+                new MessageLog(life.log()::everything), life.state().topics(), life.state().saved());
+        List<StoredMessage> messages = new ArrayList<>();
+        for (ConsecutiveMessageRange run : life.state().queues().locate(topicId, queueId, from, (int) (end - from))) {
+            // The whole log counts as cached, so only the read of a deleted entry does not complete at once.
+            List<StoredMessage> found =
+                    reader.read(topicId, queueId, List.of(run), Long.MAX_VALUE).getNow(List.of());
+            if (found.isEmpty()) {
+                break;
+            }
+            messages.addAll(found);
+        }
+        return messages;
+    }
+
+    private static Message parse(StoredMessage stored) {
+        try {
+            return Message.parseFrom(stored.bytes());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a stored message cannot be read", e);
         }
     }
 
+    private static String idOf(StoredMessage stored) {
+        return ReadingClient.idOf(parse(stored));
+    }
+
     private void tell(String topic, int queueId, StoredMessage stored) {
-        try {
-            Message message = Message.parseFrom(stored.bytes());
+        Message message = parse(stored);
+        long entryBytes = world.group().entry(stored.logIndex()).frameBytes();
+        world.judge()
+                .reserves()
+                .stored(ReadingClient.idOf(message), topic, queueId, stored.offset(), entryBytes, world.time().millis());
             if (topic.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
                 world.judge()
                         .becomesLetter(
@@ -66,9 +92,6 @@ final class Places {
             } else {
                 world.judge().stands(message.getSystemProperties().getMessageId(), topic, queueId, stored.offset());
             }
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("a stored message cannot be read", e);
-        }
     }
 
     /** Permits the deletion of recent messages for a short time, as if the log were nearly full. */
@@ -95,11 +118,33 @@ final class Places {
                 for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
                     long begin = life.state().queues().minOffset(topic.topicId(), queueId);
                     Long before = begins.put(topic.name() + "/" + queueId, begin);
-                    if (begin > (before == null ? 0 : before)) {
+                    if (begin > (before == null ? 0 : before) && !topic.name().equals(Flood.TOPIC)) {
                         world.judge().trimmed(topic.name(), queueId, begin, keptSinceMillis);
                     }
                 }
             }
+            if (world.plan().logBytesMax() < Integer.MAX_VALUE
+                    && lookedAtIndex == world.group().lastIndex()
+                    && world.time().millis() >= readMillis + READ_INTERVAL_MILLIS) {
+                readMillis = world.time().millis();
+                world.group().machines().stream()
+                        .flatMap(machine -> machine.life().stream())
+                        .filter(replica -> replica.log().appliedIndex() == lookedAtIndex)
+                        .forEach(this::readEverything);
+            }
         });
+    }
+
+    /** Reads all queues on a replica, because clients notice a missing message only while that replica leads. */
+    private void readEverything(Life replica) {
+        for (TopicView topic : replica.state().topics().all()) {
+            for (int queueId = 0; queueId < topic.queueCount() && !topic.name().equals(Flood.TOPIC); queueId++) {
+                long end = replica.state().queues().maxOffset(topic.topicId(), queueId);
+                List<String> ids = read(replica, topic.topicId(), queueId, 0, end).stream()
+                        .map(Places::idOf)
+                        .toList();
+                world.judge().reserves().serves(replica.machine().id().toString(), topic.name(), queueId, ids);
+            }
+        }
     }
 }

@@ -253,6 +253,10 @@ final class Producer extends ClientProcess {
                         }
                         next();
                     } else {
+                        if (code == Code.TOO_MANY_REQUESTS) {
+                            world.judge()
+                                    .isBusy(task.sent.get(0).topic(), response.getStatus().getMessage());
+                        }
                         again(task, tries, unknown || code == Code.PROXY_TIMEOUT);
                     }
                 },
@@ -301,7 +305,7 @@ final class Producer extends ClientProcess {
         return Message.newBuilder()
                 .setTopic(resource(sent.topic()))
                 .setSystemProperties(system)
-                .setBody(ByteString.copyFromUtf8(sent.id()))
+                .setBody(ByteString.copyFromUtf8(sent.id() + " ".repeat(world.plan().paddingBytes())))
                 .build();
     }
 

@@ -1,5 +1,9 @@
 package io.argosy.broker.simulation.leading;
 
+import java.nio.file.Path;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import io.argosy.broker.state.command.Command;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.ProposeResult;
@@ -161,6 +165,31 @@ final class ReplicaLog implements RaftNode {
         failed.forEach(read -> read.answer.completeExceptionally(new NotLeaderException("it does not lead any more")));
     }
 
+    /**
+     * Installs a snapshot of the leader if that has trimmed entries which this replica lacks. The entries that the
+     * snapshot still needs arrive with it. In histories without a flood, replicas can always replay the whole log.
+     */
+    void catchUpFrom(ReplicaLog source) {
+        World world = life.world();
+        if (!world.plan().hasFlood() || commitIndex + 1 >= source.firstIndex) {
+            return;
+        }
+        Path folder = Path.of("/snapshots", machine().id() + "-" + source.appliedIndex);
+        try {
+            appliedIndex = source.stateMachine.snapshot(folder);
+            stateMachine.restore(folder);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        world.judge().note("replica " + machine().id() + " installs a snapshot");
+        commitIndex = appliedIndex;
+        firstIndex = stateMachine.neededFromIndex();
+        machine().firstIndex(firstIndex);
+        List<Proposal> skipped = List.copyOf(unapplied.values());
+        unapplied.clear();
+        skipped.forEach(proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(term)));
+    }
+
     void learns(long newCommitIndex) {
         if (newCommitIndex > commitIndex) {
             commitIndex = newCommitIndex;
@@ -223,6 +252,7 @@ final class ReplicaLog implements RaftNode {
         if (LogEntry.crcOf(payload) != payloadCrc) {
             throw new IllegalArgumentException("checksum does not fit the payload");
         }
+        life.world().proposes(machine(), Command.kindOf(payload));
         if (role != RaftRole.LEADER) {
             listener.accept(new ProposeResult.NotLeader(leader));
         } else if (machine().isFull()) {

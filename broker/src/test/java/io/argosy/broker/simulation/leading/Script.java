@@ -1,5 +1,6 @@
 package io.argosy.broker.simulation.leading;
 
+import java.util.EnumSet;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.broker.state.feature.Feature;
 import java.time.Duration;
@@ -35,6 +36,10 @@ record Script(
     private static final long LONG_MILLIS = 13 * 60_000;
     private static final long OUTAGE_MILLIS = 5 * 60_000;
     private static final long LEASES_MILLIS = 200_000;
+    private static final long FLOOD_MILLIS = 120_000;
+    /** The end of a flood has no new faults, so that the history shows whether sends are accepted. */
+    private static final long FLOOD_FAULTS_MILLIS = 80_000;
+
     private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
     private static final int DAYS = 3;
 
@@ -67,7 +72,12 @@ record Script(
         /** The leader applies entries late, while recalls, commits, rollbacks and trims overtake its decisions. */
         STALE_LEADER(40),
         /** Backup is on, its store drops, delays and repeats requests, and leaders change. */
-        BACKUP(40);
+        BACKUP(40),
+        /**
+         * One topic fills the log five times, while consumers of quiet topics are stopped. Leaders fail while they save
+         * messages, all replicas lose power, and replicas install snapshots.
+         */
+        FLOOD(12);
 
         /** One of so many messages fails always, and another one ends its consumers. */
         final int fates;
@@ -83,6 +93,9 @@ record Script(
             }
             if (seed % 32 == 28) {
                 return BACKUP;
+            }
+            if (seed % 32 == 12) {
+                return FLOOD;
             }
             if (seed % 512 == 128) {
                 return DAYS;
@@ -108,7 +121,11 @@ record Script(
     }
 
     /** @param made before the first client comes; else its first message makes it */
-    record TopicPlan(String name, boolean inOrder, int queues, boolean made) {}
+    record TopicPlan(String name, boolean inOrder, int queues, boolean made, long reserveBytes, boolean refuses) {
+        TopicPlan(String name, boolean inOrder, int queues, boolean made) {
+            this(name, inOrder, queues, made, 0, false);
+        }
+    }
 
     /**
      * @param waits if everything fails
@@ -133,13 +150,22 @@ record Script(
      */
     static int firstLevel(long seed) {
         boolean mayBeOlder =
-                Theme.of(seed) != Theme.MISTAKES && Theme.of(seed) != Theme.OUTAGE && Theme.of(seed) != Theme.BACKUP;
+                !EnumSet.of(Theme.MISTAKES, Theme.OUTAGE, Theme.BACKUP, Theme.FLOOD).contains(Theme.of(seed));
         return mayBeOlder && seed % 7 == 0 ? Feature.WAITING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
 
     /** Returns whether the history starts at a feature level with acknowledgement timeouts and lease renewal. */
     boolean hasAckTimeouts() {
         return firstLevel(seed) >= Feature.ACK_TIMEOUT.level();
+    }
+
+    boolean hasFlood() {
+        return Theme.of(seed) == Theme.FLOOD;
+    }
+
+    /** Returns the number of bytes that producers add to each body, so that some backlogs exceed their share. */
+    int paddingBytes() {
+        return hasFlood() ? (int) (seed / 32 % 3) * 150 : 0;
     }
 
     GroupPlan group(String name) {
@@ -194,6 +220,7 @@ record Script(
                 case LONG -> LONG_MILLIS;
                 case OUTAGE -> OUTAGE_MILLIS;
                 case LEASES -> LEASES_MILLIS;
+                case FLOOD -> FLOOD_MILLIS;
                 case DAYS -> (DAYS - 1) * DAY_MILLIS + USUAL_MILLIS;
                 default -> USUAL_MILLIS;
             };
@@ -215,12 +242,18 @@ record Script(
                 case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP -> only(false);
                 case LEASES -> only(random.nextBoolean());
                 case LETTERS_GO_BACK -> only(true);
+                case FLOOD -> quietTopics();
                 case OUTAGE -> {
                     topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true));
                     groups.add(new GroupPlan("g1", 10 + random.nextInt(60), false, true, Optional.empty()));
                 }
             }
             consumers();
+            if (theme == Theme.FLOOD) {
+                // Added after the consumers were drawn, so that it has no consumer group.
+                topics.add(new TopicPlan("t3", false, 1 + random.nextInt(2), true));
+                flood();
+            }
             messages();
             if (theme == Theme.OUTAGE) {
                 outage();
@@ -246,6 +279,9 @@ record Script(
             if (theme == Theme.BACKUP && random.nextInt(3) > 0) {
                 logBytesMax = 16_000L + random.nextInt(16_000);
             }
+            if (theme == Theme.FLOOD) {
+                logBytesMax = 250_000L + random.nextInt(100_000);
+            }
             if (theme != Theme.OUTAGE && random.nextInt(3) == 0) {
                 add(anyTime(), "a clock is wrong", (world, dice) -> world.breakClock(world.anyMachine(dice), dice));
             }
@@ -266,6 +302,43 @@ record Script(
         private void only(boolean inOrder) {
             topics.add(new TopicPlan("t1", inOrder, 1 + random.nextInt(3), true));
             group("g1", 2 + random.nextInt(2), false);
+        }
+
+        /** One topic that usually has default settings, and one that rejects sends at its reserve. */
+        private void quietTopics() {
+            long reserveBytes = random.nextInt(4) == 0 ? 1_000L + random.nextInt(5_000) : 0;
+            topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true, reserveBytes, false));
+            topics.add(new TopicPlan("t2", false, 1 + random.nextInt(3), true, 2_000L + random.nextInt(8_000), true));
+            group("g1", 2, false);
+            group("g2", 2, false);
+        }
+
+        private void flood() {
+            add(0, "F1 floods the log", (world, dice) -> new Flood(world, dice).begin());
+            long stopMillis = 4_000 + random.nextLong(FLOOD_MILLIS / 2);
+            add(stopMillis, "the consumers stop", (world, dice) -> world.endConsumers(dice));
+            if (random.nextBoolean()) {
+                add(
+                        stopMillis + random.nextLong(FLOOD_MILLIS - stopMillis),
+                        "the consumers begin again",
+                        (world, dice) -> world.startConsumers());
+            }
+            for (int i = random.nextInt(4); i > 0; i--) {
+                add(faultTime(), "a fault interrupts the next saving", (world, dice) -> world.interruptSaving(dice));
+            }
+            if (random.nextBoolean()) {
+                add(faultTime(), "a replica misses a trim", (world, dice) -> world.keepDownBeyondTheLog(dice));
+            }
+            if (random.nextInt(3) == 0) {
+                add(faultTime(), "all replicas lose power", (world, dice) -> world.losePower(dice));
+            }
+            if (random.nextInt(4) == 0) {
+                add(faultTime(), "the leader proposes an unchecked trim", (world, dice) -> world.trimUnchecked());
+            }
+        }
+
+        private long faultTime() {
+            return theme == Theme.FLOOD ? random.nextLong(FLOOD_FAULTS_MILLIS) : anyTime();
         }
 
         private void group(String name, int attempts, boolean latest) {
@@ -406,8 +479,8 @@ record Script(
         }
 
         private void messages() {
-            int count = 5 + random.nextInt(60);
-            String harmful = theme == Theme.LEASES ? World.SLOW : World.KILLS;
+            int count = (theme == Theme.FLOOD ? 40 : 5) + random.nextInt(60);
+            String harmful = theme == Theme.LEASES ? World.SLOW : theme == Theme.FLOOD ? World.FAILS : World.KILLS;
             boolean ends = theme == Theme.TRANSACTIONS
                     || theme == Theme.LONG
                     || theme == Theme.SMALL_LOG
@@ -519,7 +592,7 @@ record Script(
 
         private void faults() {
             for (int i = 0; theme == Theme.TRANSACTIONS ? i < 6 : i <= random.nextInt(5); i++) {
-                long at = anyTime();
+                long at = faultTime();
                 switch (random.nextInt(8)) {
                     case 0, 1 ->
                         add(

@@ -2,6 +2,9 @@ package io.argosy.broker.simulation.leading;
 
 import static io.argosy.broker.BrokerFixtures.retentionSettings;
 
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FaultyDisk;
+import io.argosy.broker.state.command.TopicReserve;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
@@ -87,6 +90,10 @@ final class World {
     private final Map<String, Slot> clients = new TreeMap<>();
     private final Map<String, Producer> producers = new TreeMap<>();
     private final NavigableSet<Long> stepsNanos = new TreeSet<>();
+    /** The disk on which replicas exchange snapshots. It is never made to fail. */
+    private final Disk snapshots = new FaultyDisk(new SplittableRandom(0));
+
+    private Optional<SplittableRandom> savingFault = Optional.empty();
     private boolean allFail;
 
     /** A topic is deleted, and will come back. */
@@ -192,8 +199,19 @@ final class World {
         }
         List<TopicPlan> topics = new ArrayList<>(script.topics());
         topics.add(new TopicPlan(AtomicOutputs.TOPIC, false, 1, true));
+        if (script.hasFlood()) {
+            topics.add(new TopicPlan(Flood.TOPIC, false, 1, true));
+            judge().reserves().isFlood(Flood.TOPIC);
+        }
+        if (Script.firstLevel(script.seed()) >= Feature.RESERVES.level()) {
+            judge().reserves().hasPool(script.logBytesMax(), script.retention().toMillis());
+        }
         for (TopicPlan plan : topics) {
             judge().topic(plan.name(), plan.inOrder());
+            if (plan.reserveBytes() > 0) {
+                judge().note(plan.name() + " has a reserve of " + plan.reserveBytes() + (plan.refuses() ? " and refuses" : ""));
+                judge().reserves().hasReserve(plan.name(), plan.reserveBytes(), plan.refuses());
+            }
             if (plan.made()) {
                 open[0]++;
                 operate(
@@ -202,8 +220,12 @@ final class World {
                                 plan.name(),
                                 plan.queues(),
                                 script.retention(),
-                                FullLogPolicy.DELETE_OLDEST,
-                                plan.inOrder() ? TopicType.FIFO : TopicType.NORMAL),
+                                plan.refuses() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST,
+                                plan.inOrder() ? TopicType.FIFO : TopicType.NORMAL,
+                                0,
+                                Optional.of(plan.reserveBytes())
+                                        .filter(bytes -> bytes > 0)
+                                        .map(TopicReserve::unchecked)),
                         index -> open[0]--);
             }
         }
@@ -232,6 +254,7 @@ final class World {
     private void settle() {
         judge().note("all faults are over, and all clients are there");
         allFail = false;
+        savingFault = Optional.empty();
         group.machines().forEach(machine -> {
             machine.heal();
             machine.start();
@@ -274,6 +297,10 @@ final class World {
 
     SimulatedBackup backup() {
         return backup;
+    }
+
+    Disk snapshots() {
+        return snapshots;
     }
 
     Script plan() {
@@ -319,7 +346,7 @@ final class World {
     }
 
     void pull(String name, String topic, SplittableRandom dice) {
-        judge().note(name + " begins to pull from " + topic);
+        judge().beginsToPull(name, topic);
         new PullConsumer(this, name, topic, dice.split()).begin();
     }
 
@@ -452,6 +479,44 @@ final class World {
         time.after(dice.nextLong(15 * VirtualTime.SECOND), machine::start);
     }
 
+    /** Kills all replicas at once. Each loses the state that it has not flushed. */
+    void losePower(SplittableRandom dice) {
+        group.machines().forEach(machine -> kill(machine, dice));
+    }
+
+    /** Kills a replica for so long that a flood replaces the whole log, so that the replica needs a snapshot. */
+    void keepDownBeyondTheLog(SplittableRandom dice) {
+        Machine machine = anyMachine(dice);
+        judge().note("replica " + machine.id() + " dies for half a minute");
+        judge().leaderMayBeLost();
+        machine.kill();
+        time.after(25 * VirtualTime.SECOND + dice.nextLong(10 * VirtualTime.SECOND), machine::start);
+    }
+
+    /** Injects a fault when a leader next proposes to save messages. */
+    void interruptSaving(SplittableRandom dice) {
+        savingFault = Optional.of(dice);
+    }
+
+    /** Called before the leader's log accepts or rejects a command. */
+    void proposes(Machine machine, Command.Kind kind) {
+        if (kind != Command.Kind.SAVE || savingFault.isEmpty()) {
+            return;
+        }
+        SplittableRandom dice = savingFault.get();
+        savingFault = Optional.empty();
+        judge().note("the leader proposes to save messages");
+        // The delay spans the commit of this command and that of the trim which follows it.
+        long delayNanos = dice.nextLong(12 * VirtualTime.MILLI);
+        switch (dice.nextInt(5)) {
+            case 0 -> machine.fill(1); // Only this command is rejected.
+            case 1 -> time.after(delayNanos, () -> kill(machine, dice));
+            case 2 -> time.after(delayNanos, () -> losePower(dice));
+            case 3 -> time.after(delayNanos, () -> pause(machine, dice));
+            default -> time.after(delayNanos, this::transfer);
+        }
+    }
+
     private boolean isLeader(Machine machine) {
         return leaderMachine().filter(machine::equals).isPresent();
     }
@@ -495,6 +560,7 @@ final class World {
             operate(
                     now -> {
                         places.allowTrim();
+                        judge().reserves().trimIsUnchecked(time.millis());
                         return new TrimLog(now, upToIndex);
                     },
                     index -> places.allowTrim());
