@@ -63,7 +63,10 @@ final class PeerSnapshotServer {
      *     is kept, so its age counts from then
      */
     BulkTransferMessages.Response open(LongSupplier nanoClock) {
-        if (current.isEmpty() || nanoClock.getAsLong() - takenNanos > FRESH_NANOS) {
+        // The log is trimmed past a snapshot that all peers have passed. Such a snapshot is of no use to another peer.
+        if (current.isEmpty()
+                || nanoClock.getAsLong() - takenNanos > FRESH_NANOS
+                || store.log().firstIndex() - 1 > pinnedIndex) {
             drop();
             if (!store.log().damage().isEmpty()) {
                 // A snapshot must contain the correct membership, and a corrupt entry may hide a membership change

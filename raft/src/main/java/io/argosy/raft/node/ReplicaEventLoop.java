@@ -535,7 +535,18 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private long droppableIndex() {
-        return Math.min(stateMachine.durableAppliedIndex(), bulk.pinnedIndex());
+        return Math.min(stateMachine.durableAppliedIndex(), pinnedIndex());
+    }
+
+    /**
+     * Returns the highest index that may be trimmed without disrupting the download of a snapshot. A snapshot is kept
+     * for a while after its download, but it no longer limits trims once every peer has the log up to its index.
+     */
+    private long pinnedIndex() {
+        long pinned = bulk.pinnedIndex();
+        RaftStatus now = status();
+        boolean passed = now.leading() && now.peers().stream().allMatch(peer -> peer.matchIndex() > pinned);
+        return passed ? Long.MAX_VALUE : pinned;
     }
 
     private void enqueue(RaftLoopEvent input) {

@@ -99,6 +99,34 @@ class SnapshotTest {
         }
     }
 
+    /** Otherwise a busy leader would fill its log, and reject sends, until the unused snapshot expires. */
+    @Test
+    void aSnapshotStopsBlockingTrimsOnceAllPeersHaveCaughtUp() throws Exception {
+        try (Replicas replicas = three(false).born()) {
+            int behind = replicas.follower();
+            replicas.stop(behind);
+            writeAndTrim(replicas, "a", 100);
+            replicas.start(behind);
+            awaitSame(replicas);
+            RaftNode leader = replicas.node(replicas.leader());
+            long afterSnapshot = leader.status().lastIndex() + 1;
+            replicas.fill("b", 100);
+            await().atMost(Replicas.PATIENCE)
+                    .until(() -> leader.status().peers().stream().allMatch(peer -> peer.matchIndex() > afterSnapshot));
+            replicas.machine(replicas.leader()).makeDurable();
+
+            // One call, because a later one would succeed as soon as the snapshot has expired.
+            leader.trim(leader.status().appliedIndex());
+
+            await().atMost(Replicas.PATIENCE).until(() -> leader.status().firstIndex() > afterSnapshot);
+            // The log no longer continues that snapshot, so the next peer that needs one must get a new one.
+            replicas.stop(behind);
+            writeAndTrim(replicas, "c", 100);
+            replicas.start(behind);
+            awaitSame(replicas);
+        }
+    }
+
     @Test
     void aReplicaThatLostItsStateGetsASnapshotAndKeepsWhatItAcknowledged() throws Exception {
         try (Replicas replicas = three(false).born()) {
