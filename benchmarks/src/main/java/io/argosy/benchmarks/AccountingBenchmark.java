@@ -66,14 +66,21 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
         print("without accounting", rounds, round -> figure.applyAsDouble(round.without));
         print("with accounting", rounds, round -> figure.applyAsDouble(round.with));
         print("difference", rounds, round -> figure.applyAsDouble(round.with) - figure.applyAsDouble(round.without));
-        print("change, %", rounds, round -> 100 * figure.applyAsDouble(round.with) / figure.applyAsDouble(round.without) - 100);
+        print(
+                "change, %",
+                rounds, round -> 100 * figure.applyAsDouble(round.with) / figure.applyAsDouble(round.without) - 100);
     }
 
     private static void print(String name, List<Round> rounds, ToDoubleFunction<Round> figure) {
         MedianAndRange values =
                 MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
         System.out.printf(
-                Locale.ROOT, "      %s: median %.2f, range %.2f to %.2f%n", name, values.median(), values.min(), values.max());
+                Locale.ROOT,
+                "      %s: median %.2f, range %.2f to %.2f%n",
+                name,
+                values.median(),
+                values.min(),
+                values.max());
     }
 
     private final class LoadedBroker implements AutoCloseable {
@@ -91,7 +98,9 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
         }
 
         int level() throws IOException, InterruptedException {
-            return cluster.leaderMetrics().getOrDefault("argosy_feature_level", 0.0).intValue();
+            return cluster.leaderMetrics()
+                    .getOrDefault("argosy_feature_level", 0.0)
+                    .intValue();
         }
 
         /** Sends at maximum speed for one round. Rounds below 1 are the warm-up. */

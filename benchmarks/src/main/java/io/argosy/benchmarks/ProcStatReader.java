@@ -75,7 +75,8 @@ final class ProcStatReader {
                 try {
                     if (prefixes.stream().anyMatch(Files.readString(thread.resolve("comm"))::startsWith)) {
                         // Unlike stat, this file counts nanoseconds.
-                        String nanos = Files.readString(thread.resolve("schedstat")).split(" ", 2)[0];
+                        String nanos =
+                                Files.readString(thread.resolve("schedstat")).split(" ", 2)[0];
                         seconds += Long.parseLong(nanos) / 1e9;
                     }
                 } catch (IOException e) {

@@ -1,6 +1,5 @@
 package io.argosy.benchmarks;
 
-import java.util.Objects;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -8,6 +7,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 
@@ -57,13 +57,17 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
     void latency(double megabytesPerSecond, int rounds) throws Exception {
         List<Map<Phase, Sample>> results = measure(3, LATENCY_LOG_MEBIBYTES, megabytesPerSecond, 0, rounds);
         for (Phase phase : Phase.values()) {
-            summarize("send p99, pool " + nameOf(phase) + ", ms", results, round -> of(round, phase).p99Millis());
+            summarize(
+                    "send p99, pool " + nameOf(phase) + ", ms",
+                    results,
+                    round -> of(round, phase).p99Millis());
         }
         for (Phase phase : List.of(Phase.FILLING, Phase.FULL)) {
             summarize(
                     "ratio of " + nameOf(phase) + " to empty",
                     results,
-                    round -> of(round, phase).p99Millis() / of(round, Phase.EMPTY).p99Millis());
+                    round -> of(round, phase).p99Millis()
+                            / of(round, Phase.EMPTY).p99Millis());
         }
     }
 
@@ -75,14 +79,17 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
     }
 
     /** @param firstRound 0 to start with a round that only fills the log and warms up the JVMs; otherwise 1 */
-    private List<Map<Phase, Sample>> measure(int replicas, int logMebibytes, double megabytesPerSecond, int firstRound, int rounds)
-            throws Exception {
+    private List<Map<Phase, Sample>> measure(
+            int replicas, int logMebibytes, double megabytesPerSecond, int firstRound, int rounds) throws Exception {
         long logBytes = Math.max(1, Math.round(logMebibytes * scale)) << 20;
         long backlogBytes = (long) (BACKLOG_SHARE * POOL_SHARE * logBytes);
-        print("%d MiB of log, %.0f MiB of pool, %.0f MB/s", logBytes >> 20, POOL_SHARE * (logBytes >> 20), megabytesPerSecond);
+        print(
+                "%d MiB of log, %.0f MiB of pool, %.0f MB/s",
+                logBytes >> 20, POOL_SHARE * (logBytes >> 20), megabytesPerSecond);
         List<Map<Phase, Sample>> results = new ArrayList<>();
         try (ScriptedCluster cluster = new ScriptedCluster(work.resolve("primary"), basePort, replicas)) {
-            cluster.start(Map.of("ARGOSY_RAFT_MAX_BYTES", (logBytes >> 20) + "MiB", "ARGOSY_RAFT_SEGMENT_SIZE", "16MiB"));
+            cluster.start(
+                    Map.of("ARGOSY_RAFT_MAX_BYTES", (logBytes >> 20) + "MiB", "ARGOSY_RAFT_SEGMENT_SIZE", "16MiB"));
             try (ReserveBenchmarkLoad load = new ReserveBenchmarkLoad(cluster, megabytesPerSecond)) {
                 for (int round = firstRound; round <= rounds; round++) {
                     String topic = "quiet-" + round;
@@ -144,7 +151,11 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
                 case FULL -> sentBytes > TRIM_SHARE * logBytes / 2;
             };
         }
-        return new Sample(latencyNanos, peakMebibytes, savedBytes / (1 << 20), interval.end(0, 0).othersShare());
+        return new Sample(
+                latencyNanos,
+                peakMebibytes,
+                savedBytes / (1 << 20),
+                interval.end(0, 0).othersShare());
     }
 
     private static double savedBytes(ScriptedCluster cluster) throws IOException, InterruptedException {

@@ -36,7 +36,8 @@ class ChaosIT {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15", "S16", "S17"
+                "S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11", "S12", "S13", "S14", "S15", "S16",
+                "S17"
             })
     void noPromiseIsBroken(String scenario) throws IOException {
         Path folder = Path.of(TestCluster.required("argosy.work")).resolve("chaos");

@@ -109,7 +109,8 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                         .endpoints(cluster.endpoints())
                         .requestTimeout(REQUEST_TIMEOUT)
                         .build();
-                PullConsumer consumer = client.pullConsumer(subscription.group()).build()) {
+                PullConsumer consumer =
+                        client.pullConsumer(subscription.group()).build()) {
             consumer.assignTopic(subscription.topic());
             for (BooleanSupplier reading = isReading(List.of(subscription)); reading.getAsBoolean(); ) {
                 for (ReceivedMessage message : consumer.poll(POLL)) {

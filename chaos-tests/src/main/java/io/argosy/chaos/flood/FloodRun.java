@@ -125,7 +125,8 @@ public final class FloodRun implements Callable<Integer> {
         cluster.start();
         createTopic(cluster, FLOOD);
         createTopic(cluster, QUIET);
-        createTopic(cluster, RESERVED, "--when-full", "refuse", "--reserve", (FloodWorkload.RESERVE_BYTES >> 20) + "MiB");
+        createTopic(
+                cluster, RESERVED, "--when-full", "refuse", "--reserve", (FloodWorkload.RESERVE_BYTES >> 20) + "MiB");
     }
 
     private static void createTopic(ProcessCluster cluster, String topic, String... options) {
@@ -234,7 +235,8 @@ public final class FloodRun implements Callable<Integer> {
                 PollingWaiter.waitUntil(
                         RELEASE_MAX,
                         () -> members.stream()
-                                .allMatch(id -> savedBytes(cluster, id, QUIET) + savedBytes(cluster, id, RESERVED) == 0)),
+                                .allMatch(
+                                        id -> savedBytes(cluster, id, QUIET) + savedBytes(cluster, id, RESERVED) == 0)),
                 "saved messages were not released after all consumer groups had read them");
         require(
                 PollingWaiter.waitUntil(RELEASE_MAX, load::isReservedTopicWritable),

@@ -62,7 +62,8 @@ final class FloodWorkload implements AutoCloseable {
         this.cluster = cluster;
         this.checker = checker;
         this.random = random;
-        this.producer = client.producer().deliveryTimeout(Duration.ofSeconds(50)).build();
+        this.producer =
+                client.producer().deliveryTimeout(Duration.ofSeconds(50)).build();
         this.reserved = new RetryingSender(cluster, checker, RESERVED);
     }
 

@@ -3,9 +3,9 @@ package io.argosy.chaos.groups;
 import static io.argosy.chaos.groups.BrokerGroupHistoryChecker.ROUTES_MILLIS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.chaos.ClassicProgramCommand;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.chaos.ClassicProgramCommand;
 import io.argosy.chaos.NodeJsScriptRunner;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;

@@ -128,7 +128,8 @@ public final class FloodHistoryChecker {
     /** Reports the messages that the consumer group has not received, although it had enough time. */
     public synchronized void finished(Subscription subscription) {
         missing(subscription)
-                .forEach(id -> report(GuaranteeViolation.UNDELIVERED, "message " + id + " to " + subscription.group, id));
+                .forEach(id ->
+                        report(GuaranteeViolation.UNDELIVERED, "message " + id + " to " + subscription.group, id));
     }
 
     public synchronized long acknowledgedCount() {

@@ -1,9 +1,9 @@
 package io.argosy.chaos.run;
 
-import io.argosy.chaos.flood.FloodRun;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.RunDirectoryCleaner;
 import io.argosy.chaos.TestClusterOptions;
+import io.argosy.chaos.flood.FloodRun;
 import io.argosy.chaos.history.AnomalyCollector;
 import io.argosy.chaos.history.FailureTraceExtractor;
 import io.argosy.chaos.link.ClusterLinkProxies;

@@ -42,8 +42,7 @@ record PlantedBrokerBug(
                     head[2].equals("LOGS") ? Optional.empty() : Optional.of(GuaranteeViolation.valueOf(head[2]));
             String from = marked(entry, "-");
             String to = marked(entry, "+");
-            all.add(new PlantedBrokerBug(
-                    head[0], head[1], sign, head[3], marked(entry, "@ "), from, to));
+            all.add(new PlantedBrokerBug(head[0], head[1], sign, head[3], marked(entry, "@ "), from, to));
         }
         return all;
     }

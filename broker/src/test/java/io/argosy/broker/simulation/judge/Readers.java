@@ -1017,8 +1017,8 @@ final class Readers implements ReserveChecker.Consumption {
         return isCurrentCopy(fate, message)
                 && (reading.stream().allMatch(group -> hasNotRead(group, fate))
                         || reading.stream()
-                                .filter(group ->
-                                        group.answeredMillis.getOrDefault(message.topic(), Long.MAX_VALUE) < sinceMillis)
+                                .filter(group -> group.answeredMillis.getOrDefault(message.topic(), Long.MAX_VALUE)
+                                        < sinceMillis)
                                 .anyMatch(group -> hasNotRead(group, fate)));
     }
 

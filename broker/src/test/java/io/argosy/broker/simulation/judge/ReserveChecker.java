@@ -164,7 +164,8 @@ public final class ReserveChecker {
     void rejected(long now, String name, long waiting, String reason) {
         Topic topic = topic(name);
         boolean fillsReserve = topic.refuses
-                && unreadBytesMax(topic, now - DECISION_MILLIS) + (waiting + 1) * REQUEST_BYTES_MAX >= topic.reserveBytes;
+                && unreadBytesMax(topic, now - DECISION_MILLIS) + (waiting + 1) * REQUEST_BYTES_MAX
+                        >= topic.reserveBytes;
         if (!fillsReserve && topics.values().stream().anyMatch(each -> each.isFlood)) {
             throw new Broken(Rule.NOT_BLOCKED, "", "a send to " + name + " is rejected: " + reason);
         }
@@ -184,7 +185,10 @@ public final class ReserveChecker {
         if (!retained.equals(ids)) {
             throw new Broken(
                     Rule.SAVED,
-                    retained.stream().filter(id -> !ids.contains(id)).findFirst().orElse(""),
+                    retained.stream()
+                            .filter(id -> !ids.contains(id))
+                            .findFirst()
+                            .orElse(""),
                     "replica " + replica + " reads " + ids + " from " + name + "/" + queue + ", which has " + retained);
         }
     }

@@ -96,7 +96,9 @@ final class Life implements LeaderExecutors, MonotonicScheduler {
                                 new AutoCreate(world.plan().topicsAppear(), 2),
                                 world.plan().retention()),
                         Duration.ofDays(7),
-                        RetentionConfig.of(LogCapacity.fixed(world.plan().logBytesMax()), world.plan().hasFlood() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
+                        RetentionConfig.of(
+                                LogCapacity.fixed(world.plan().logBytesMax()),
+                                world.plan().hasFlood() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
                         this,
                         this,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),

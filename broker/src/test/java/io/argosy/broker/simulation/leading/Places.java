@@ -1,16 +1,16 @@
 package io.argosy.broker.simulation.leading;
 
-import java.util.List;
-import java.util.ArrayList;
-import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
 import io.argosy.broker.state.queue.QueueReader;
 import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.topic.TopicTable;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v2.Message;
 import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -49,7 +49,9 @@ final class Places {
     /** Returns the retained messages in a range of offsets, up to the first one that the replica cannot read. */
     private static List<StoredMessage> read(Life life, int topicId, int queueId, long from, long end) {
         QueueReader reader = new QueueReader(
-                new MessageLog(life.log()::everything), life.state().topics(), life.state().saved());
+                new MessageLog(life.log()::everything),
+                life.state().topics(),
+                life.state().saved());
         List<StoredMessage> messages = new ArrayList<>();
         for (ConsecutiveMessageRange run : life.state().queues().locate(topicId, queueId, from, (int) (end - from))) {
             // The whole log counts as cached, so only the read of a deleted entry does not complete at once.
@@ -80,18 +82,24 @@ final class Places {
         long entryBytes = world.group().entry(stored.logIndex()).frameBytes();
         world.judge()
                 .reserves()
-                .stored(ReadingClient.idOf(message), topic, queueId, stored.offset(), entryBytes, world.time().millis());
-            if (topic.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
-                world.judge()
-                        .becomesLetter(
-                                topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length()),
-                                message.getUserPropertiesOrThrow("DLQ_ORIGIN_MESSAGE_ID"),
-                                message.getUserPropertiesOrThrow("DLQ_REASON").equals("expired"));
-            } else if (topic.equals(AtomicOutputs.TOPIC)) {
-                AtomicOutputs.reportStored(message, world.judge());
-            } else {
-                world.judge().stands(message.getSystemProperties().getMessageId(), topic, queueId, stored.offset());
-            }
+                .stored(
+                        ReadingClient.idOf(message),
+                        topic,
+                        queueId,
+                        stored.offset(),
+                        entryBytes,
+                        world.time().millis());
+        if (topic.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
+            world.judge()
+                    .becomesLetter(
+                            topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length()),
+                            message.getUserPropertiesOrThrow("DLQ_ORIGIN_MESSAGE_ID"),
+                            message.getUserPropertiesOrThrow("DLQ_REASON").equals("expired"));
+        } else if (topic.equals(AtomicOutputs.TOPIC)) {
+            AtomicOutputs.reportStored(message, world.judge());
+        } else {
+            world.judge().stands(message.getSystemProperties().getMessageId(), topic, queueId, stored.offset());
+        }
     }
 
     /** Permits the deletion of recent messages for a short time, as if the log were nearly full. */

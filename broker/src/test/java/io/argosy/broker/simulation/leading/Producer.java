@@ -255,7 +255,9 @@ final class Producer extends ClientProcess {
                     } else {
                         if (code == Code.TOO_MANY_REQUESTS) {
                             world.judge()
-                                    .isBusy(task.sent.get(0).topic(), response.getStatus().getMessage());
+                                    .isBusy(
+                                            task.sent.get(0).topic(),
+                                            response.getStatus().getMessage());
                         }
                         again(task, tries, unknown || code == Code.PROXY_TIMEOUT);
                     }
@@ -305,7 +307,8 @@ final class Producer extends ClientProcess {
         return Message.newBuilder()
                 .setTopic(resource(sent.topic()))
                 .setSystemProperties(system)
-                .setBody(ByteString.copyFromUtf8(sent.id() + " ".repeat(world.plan().paddingBytes())))
+                .setBody(ByteString.copyFromUtf8(
+                        sent.id() + " ".repeat(world.plan().paddingBytes())))
                 .build();
     }
 

@@ -1,8 +1,5 @@
 package io.argosy.broker.simulation.leading;
 
-import java.nio.file.Path;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import io.argosy.broker.state.command.Command;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
@@ -15,7 +12,10 @@ import io.argosy.raft.ReplicaId;
 import io.argosy.raft.RoleChange;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

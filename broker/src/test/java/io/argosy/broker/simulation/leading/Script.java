@@ -1,11 +1,11 @@
 package io.argosy.broker.simulation.leading;
 
-import java.util.EnumSet;
 import io.argosy.broker.simulation.judge.Sent;
 import io.argosy.broker.state.feature.Feature;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -149,8 +149,8 @@ record Script(
      * theme needs the newest level.
      */
     static int firstLevel(long seed) {
-        boolean mayBeOlder =
-                !EnumSet.of(Theme.MISTAKES, Theme.OUTAGE, Theme.BACKUP, Theme.FLOOD).contains(Theme.of(seed));
+        boolean mayBeOlder = !EnumSet.of(Theme.MISTAKES, Theme.OUTAGE, Theme.BACKUP, Theme.FLOOD)
+                .contains(Theme.of(seed));
         return mayBeOlder && seed % 7 == 0 ? Feature.WAITING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
 

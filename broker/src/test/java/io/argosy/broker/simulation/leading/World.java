@@ -2,9 +2,6 @@ package io.argosy.broker.simulation.leading;
 
 import static io.argosy.broker.BrokerFixtures.retentionSettings;
 
-import io.argosy.raft.storage.Disk;
-import io.argosy.raft.storage.FaultyDisk;
-import io.argosy.broker.state.command.TopicReserve;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
@@ -24,6 +21,7 @@ import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
 import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.TopicReserve;
 import io.argosy.broker.state.command.TopicSettings;
 import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.command.TrimLog;
@@ -37,6 +35,8 @@ import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FaultyDisk;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -209,7 +209,8 @@ final class World {
         for (TopicPlan plan : topics) {
             judge().topic(plan.name(), plan.inOrder());
             if (plan.reserveBytes() > 0) {
-                judge().note(plan.name() + " has a reserve of " + plan.reserveBytes() + (plan.refuses() ? " and refuses" : ""));
+                judge().note(plan.name() + " has a reserve of " + plan.reserveBytes()
+                        + (plan.refuses() ? " and refuses" : ""));
                 judge().reserves().hasReserve(plan.name(), plan.reserveBytes(), plan.refuses());
             }
             if (plan.made()) {
