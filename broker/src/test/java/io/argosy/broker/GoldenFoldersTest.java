@@ -54,7 +54,7 @@ final class GoldenFoldersTest {
      * The replicas' time when a folder is reopened, whatever the date of the machine. It must be later than the end of
      * every lease in the newest folder.
      */
-    private static final Instant REOPENED_AT = Instant.parse("2026-12-27T06:45:00Z");
+    private static final Instant REOPENED_AT = Instant.parse("2026-12-27T09:15:00Z");
 
     enum Written {
         LEVEL_1_FSYNC("level-1/fsync", FlushMode.FSYNC),
@@ -64,7 +64,8 @@ final class GoldenFoldersTest {
         LEVEL_10("level-10/fsync", FlushMode.FSYNC),
         LEVEL_13("level-13/fsync", FlushMode.FSYNC),
         LEVEL_14("level-14/fsync", FlushMode.FSYNC),
-        LEVEL_15("level-15/fsync", FlushMode.FSYNC);
+        LEVEL_15("level-15/fsync", FlushMode.FSYNC),
+        LEVEL_16("level-16/fsync", FlushMode.FSYNC);
 
         private final String name;
         private final FlushMode flush;
@@ -194,6 +195,22 @@ final class GoldenFoldersTest {
                     .hasSize(GoldenLevel14Features.QUEUES * GoldenLevel14Features.ROUNDS + 1);
             assertThat(state.consumers().get(GoldenLevel14Features.CONSUMER_RECORD.digest()))
                     .isEqualTo(GoldenLevel14Features.CONSUMER_RECORD.value());
+        }
+    }
+
+    @Test
+    void level16KeepsSavedMessagesAndReserves() throws Exception {
+        unpack(Written.LEVEL_16);
+        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+            assertThat(replica.rows()).filteredOn(row -> row.startsWith("saved ")).hasSize(2);
+            List<String> view = replica.view();
+            ReplicatedState state = replica.replicated();
+            TopicView topic = state.topics().topic(GoldenLevel16Features.TOPIC).orElseThrow();
+
+            assertThat(topic.reserveBytes()).isEqualTo(GoldenLevel16Features.RESERVE_BYTES);
+            assertThat(state.queues().minOffset(topic.topicId(), 0)).isEqualTo(1);
+            assertThat(state.queues().firstInLog(topic.topicId(), 0)).isEqualTo(3);
+            assertThat(view).filteredOn(line -> line.startsWith("message bookings")).hasSize(2);
         }
     }
 

@@ -136,7 +136,7 @@ final class GoldenWriter {
         if (features) {
             level15.restore();
         }
-        writer.fill();
+        writer.fill(features);
         GoldenFeatures newer = new GoldenFeatures(writer, cluster);
         GoldenLevel10Features level10 = new GoldenLevel10Features(writer, cluster);
         if (features) {
@@ -171,13 +171,18 @@ final class GoldenWriter {
         Runtime.getRuntime().halt(KILLED);
     }
 
-    private void fill() throws Exception {
+    private void fill(boolean features) throws Exception {
         commit(new CreateTopic(now(), "bills", 2, FOR_EVER.multipliedBy(2)));
         commit(new CreateTopic(now(), "gone", 3, FOR_EVER));
         commit(new CreateTopic(now(), OfficialOrders.TOPIC, 4, FOR_EVER));
+        Optional<Command> release =
+                features ? Optional.of(new GoldenLevel16Features(this, cluster).store()) : Optional.empty();
         messages("early", 10, Compression.LZ4);
         commit(new DeleteTopic(now(), "gone"));
         commit(new TrimLog(now(), cluster.broker(1).node().status().appliedIndex() - 4));
+        if (release.isPresent()) {
+            commit(release.get());
+        }
         PublishBatch sentTwice = twoInOne();
         commit(sentTwice);
         commit(sentTwice);

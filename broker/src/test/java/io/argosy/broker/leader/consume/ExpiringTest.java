@@ -1,5 +1,7 @@
 package io.argosy.broker.leader.consume;
 
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
@@ -96,6 +98,24 @@ class ExpiringTest extends ConsumersOfAGroup {
         assertThat(leader.progress.group("g").orElseThrow().queues())
                 .singleElement()
                 .satisfies(queue -> assertThat(queue.deletedUnread()).isEqualTo(5));
+    }
+
+    @Test
+    void unacknowledgedMessagesOfAProtectedTopicAreSavedAndRedeliveredInstead() {
+        leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.LEVEL_SUPPORTED));
+        publish(10);
+        assertThat(receive(false).messages()).hasSize(10);
+        pass(11);
+        fill();
+
+        for (int i = 0; i < 5; i++) {
+            check();
+        }
+
+        assertThat(leader.queues.firstInLog(1, 1)).isEqualTo(10);
+        assertThat(deletedBelow()).isZero();
+        assertThat(letterIds()).isEmpty();
+        assertThat(receive(false).messages()).hasSize(10);
     }
 
     /** Consumers that are gone for good ask for nothing; their last attempts end the moment somebody looks. */
