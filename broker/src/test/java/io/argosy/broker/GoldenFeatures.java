@@ -185,7 +185,7 @@ final class GoldenFeatures {
                 .addGrants(grant("purser", GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:pay*"))
                 .addGrants(grant("*", GrantedAction.GRANTED_ACTION_DESCRIBE, "cluster"))
                 .addNamespaces("harbour")
-.putNamespaceReserves("harbour", GoldenLevel16Features.RESERVE_BYTES)
+                .putNamespaceReserves("harbour", GoldenLevel16Features.RESERVE_BYTES)
                 .build();
         SettingsStamp stamp = SettingsStamp.newBuilder()
                 .setClusterId(ByteString.copyFrom(new byte[16]))

@@ -202,7 +202,9 @@ final class GoldenFoldersTest {
     void level16KeepsSavedMessagesAndReserves() throws Exception {
         unpack(Written.LEVEL_16);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
-            assertThat(replica.rows()).filteredOn(row -> row.startsWith("saved ")).hasSize(2);
+            assertThat(replica.rows())
+                    .filteredOn(row -> row.startsWith("saved "))
+                    .hasSize(2);
             List<String> view = replica.view();
             ReplicatedState state = replica.replicated();
             TopicView topic = state.topics().topic(GoldenLevel16Features.TOPIC).orElseThrow();
@@ -210,7 +212,9 @@ final class GoldenFoldersTest {
             assertThat(topic.reserveBytes()).isEqualTo(GoldenLevel16Features.RESERVE_BYTES);
             assertThat(state.queues().minOffset(topic.topicId(), 0)).isEqualTo(1);
             assertThat(state.queues().firstInLog(topic.topicId(), 0)).isEqualTo(3);
-            assertThat(view).filteredOn(line -> line.startsWith("message bookings")).hasSize(2);
+            assertThat(view)
+                    .filteredOn(line -> line.startsWith("message bookings"))
+                    .hasSize(2);
         }
     }
 

@@ -71,7 +71,8 @@ final class GoldenLevel16Features {
         long next = entries.get(MESSAGES - 1).index() + 1;
         var part = new SaveMessages.QueuePart(topicId, 0, 0, entries.get(0).index(), next, rows);
         writer.commit(new SaveMessages(GoldenWriter.now(), List.of(part)));
-        var first = new ReleaseSavedMessages.Release(topicId, 0, 0, 1, entries.get(0).payloadBytes());
+        var first = new ReleaseSavedMessages.Release(
+                topicId, 0, 0, 1, entries.get(0).payloadBytes());
         return new ReleaseSavedMessages(GoldenWriter.now(), List.of(first));
     }
 }

@@ -137,7 +137,7 @@ public record BackupState(
     }
 
     byte[] encode() {
-        int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size() + 8;
+        int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size() + (startIndex == 0 ? 0 : 8);
         ByteBuffer out = ByteBuffer.allocate(
                 bytes + (timeline.isPresent() ? BackupTimeline.BYTES : 0) + (parent.isPresent() ? 25 : 0));
         out.put(mode.code).putLong(window.toMillis()).putLong(sinceMillis);
@@ -152,7 +152,7 @@ public record BackupState(
                 .putLong(gap.fromMillis)
                 .putLong(gap.deletedMillis)
                 .putLong(gap.untilMillis));
-        return out.putLong(startIndex).array();
+        return (startIndex == 0 ? out : out.putLong(startIndex)).array();
     }
 
     private static byte flag(boolean set) {

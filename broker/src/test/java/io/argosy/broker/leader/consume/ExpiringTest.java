@@ -1,7 +1,5 @@
 package io.argosy.broker.leader.consume;
 
-import io.argosy.broker.state.feature.Feature;
-import io.argosy.broker.state.command.RaiseFeatureLevel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
@@ -14,6 +12,8 @@ import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import java.nio.ByteBuffer;
