@@ -1,16 +1,19 @@
 package io.argosy.broker.simulation.leading;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.argosy.broker.simulation.judge.Rule;
 import io.argosy.raft.mutants.SourceChange;
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -28,6 +31,11 @@ class ExamTest {
      * @param hint the seed to try first. An outdated hint only makes the search longer
      */
     record Fault(Rule rule, String what, String file, String from, String to, long hint) {
+        /** Returns a class loader for the broker and its tests with this fault. */
+        ClassLoader load() throws IOException {
+            return new SourceChange("io.argosy.broker.", file, from, to).load();
+        }
+
         @Override
         public String toString() {
             return rule + ": " + what;
@@ -472,13 +480,21 @@ class ExamTest {
                         89_616));
     }
 
+    /** Detects an outdated fault in every build. The search for the faults belongs to the long run. */
     @ParameterizedTest
     @MethodSource("faults")
+    void matchesItsSourceAndCompiles(Fault fault) {
+        assertThatNoException().isThrownBy(fault::load);
+    }
+
+    @ParameterizedTest
+    @MethodSource("faults")
+    @EnabledIfSystemProperty(
+            named = "argosy.long",
+            matches = "true",
+            disabledReason = "tests the history checker, not the broker; run it with -Dargosy.long=true")
     void isFound(Fault fault) throws Exception {
-        Method violatedRule = new SourceChange("io.argosy.broker.", fault.file, fault.from, fault.to)
-                .load()
-                .loadClass(Exam.class.getName())
-                .getMethod("violatedRule", long.class);
+        Method violatedRule = fault.load().loadClass(Exam.class.getName()).getMethod("violatedRule", long.class);
 
         for (int tried = 0; tried < SEEDS_MAX; tried++) {
             // Seeds with the theme of the hint alternate with seeds of all themes.
