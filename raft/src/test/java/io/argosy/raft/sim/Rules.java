@@ -19,6 +19,7 @@ import io.argosy.raft.core.RestoredRaftState.IndexedMembership;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -584,6 +585,11 @@ final class Rules {
     private static final class MembershipIsThatOfTheLog extends Check {
         private final Checks checks;
 
+        /** One instance for each distinct membership. Comparing all members after every event would be slow. */
+        private final Map<Membership, Membership> distinct = new HashMap<>();
+
+        private final IdentityHashMap<Membership, Membership> distinctByInstance = new IdentityHashMap<>();
+
         MembershipIsThatOfTheLog(Checks checks) {
             this.checks = checks;
         }
@@ -618,6 +624,11 @@ final class Rules {
             return Optional.empty();
         }
 
+        private Membership interned(IndexedMembership indexed) {
+            return distinctByInstance.computeIfAbsent(
+                    indexed.membership(), instance -> distinct.computeIfAbsent(instance, first -> first));
+        }
+
         private void requireAtLeast(
                 SimulatedNode node,
                 Optional<IndexedMembership> expected,
@@ -626,7 +637,7 @@ final class Rules {
             if (expected.isPresent()
                     && (actual.isEmpty()
                             || actual.get().index() < expected.get().index()
-                            || (actual.get().index() == expected.get().index() && !actual.equals(expected)))) {
+                            || (actual.get().index() == expected.get().index() && !interned(actual.get()).equals(interned(expected.get()))))) {
                 throw checks.violated(node, "E15 " + verb + " membership " + actual + ", in the log is " + expected);
             }
         }

@@ -23,6 +23,9 @@ class LongBacklogsTest extends SubscriptionAlone {
     /** More than are handed out above a queue's base when memory is short. */
     private static final int MESSAGES = Boolean.getBoolean("argosy.long") ? 3_000_000 : 1_100_000;
 
+    /** For tests whose bounds are proportional to the length of the backlog. */
+    private static final int FEWER_MESSAGES = Boolean.getBoolean("argosy.long") ? MESSAGES : MESSAGES / 5;
+
     private static final int LOOK_MESSAGES = 65_536;
     private static final int LOOK_GROUPS = 4096;
     private static final int WANTED_MAX = 1024;
@@ -42,8 +45,12 @@ class LongBacklogsTest extends SubscriptionAlone {
     private long keptFrom;
 
     private SubscriptionDispatcher subscription(boolean inOrder) {
+        return withBacklog(inOrder, MESSAGES);
+    }
+
+    private SubscriptionDispatcher withBacklog(boolean inOrder, int messages) {
         SubscriptionDispatcher opened = subscription(inOrder, memory);
-        opened.open(0, new QueueProgress(), MESSAGES, 0);
+        opened.open(0, new QueueProgress(), messages, 0);
         return opened;
     }
 
@@ -178,7 +185,7 @@ class LongBacklogsTest extends SubscriptionAlone {
     @Test
     void manyStuckMessageGroupsAreLookedUpTogetherOnceTheyGoOn() {
         groupHash = offset -> 1 + (int) (((offset * 2_654_435_761L) >>> 8) % 1000);
-        subscription = subscription(true);
+        subscription = withBacklog(true, FEWER_MESSAGES);
         List<ReceiptHandle> stuck = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
             stuck.addAll(take("slow", MessageFilter.ALL, 1));
@@ -194,8 +201,8 @@ class LongBacklogsTest extends SubscriptionAlone {
             next = take("c", MessageFilter.ALL, 1024);
         }
 
-        assertThat(others).isEqualTo(MESSAGES - stuck.size());
-        assertThat(looked).isLessThan(10 * MESSAGES / LOOK_GROUPS);
+        assertThat(others).isEqualTo(FEWER_MESSAGES - stuck.size());
+        assertThat(looked).isPositive().isLessThan(10 * FEWER_MESSAGES / LOOK_GROUPS);
     }
 
     private static boolean wants(MessageFilter filter, long offset) {
@@ -222,16 +229,18 @@ class LongBacklogsTest extends SubscriptionAlone {
 
     @Test
     void whatWaitsForAnAbsentConsumerCostsABitForEachMessage() {
+        subscription.close();
+        subscription = withBacklog(false, FEWER_MESSAGES);
         absent = Set.of(EVEN);
 
-        assertThat(workOnAll(ODD)).isEqualTo(MESSAGES / 2);
+        assertThat(workOnAll(ODD)).isEqualTo(FEWER_MESSAGES / 2);
         runLooks();
 
         assertThat(base()).isZero();
-        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(MESSAGES / 6);
+        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(FEWER_MESSAGES / 6);
         assertThat(memory.of(Use.FILTERED_MESSAGES).bytes()).isLessThan(50_000);
         absent = Set.of();
-        assertThat(workOnAll(EVEN)).isEqualTo(MESSAGES / 2);
+        assertThat(workOnAll(EVEN)).isEqualTo(FEWER_MESSAGES / 2);
     }
 
     @Test
