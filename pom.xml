@@ -32,8 +32,8 @@
     <module>tools/console</module>
     <module>tools/cli</module>
     <module>client/spring</module>
-    <module>examples</module>
     <module>chaos-tests</module>
+    <module>examples</module>
   </modules>
 
   <properties>
@@ -63,9 +63,10 @@
     <nullaway.version>0.14.3</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Of the JVM that runs tests. Most of them are over before the second compiler pays, and several such JVMs share two cores. -->
-    <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
-    <!-- Test JVMs of one module that run at the same time: one per core. Modules of the suite "embedded" use half as many. -->
-    <argosy.forks>1C</argosy.forks>
+    <!-- Without that compiler, the default code cache is only 48 MiB. A few cluster tests use more than half of that. -->
+    <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</argLine>
+    <!-- Test JVMs of one module that run at the same time: one per two cores, because each JVM must warm up. -->
+    <argosy.forks>0.5C</argosy.forks>
     <!-- Each module belongs to one of three test suites, which scripts/verify.sh runs in parallel. The default is "unit". -->
     <argosy.skip.unit>false</argosy.skip.unit>
     <argosy.skip.embedded>false</argosy.skip.embedded>

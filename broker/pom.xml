@@ -10,6 +10,11 @@
   <name>Argosy :: broker</name>
   <description>The replicated state machine and the services on it</description>
 
+  <properties>
+    <!-- The tests run long enough for one JVM per core. -->
+    <argosy.forks>1C</argosy.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.argosy</groupId>

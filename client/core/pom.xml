@@ -12,7 +12,6 @@
   <description>The Java client without its libraries, for the other modules; programs get it packed, from client/shaded/</description>
 
   <properties>
-    <argosy.forks>0.5C</argosy.forks>
     <argosy.skip>${argosy.skip.embedded}</argosy.skip>
   </properties>
 

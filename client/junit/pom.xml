@@ -13,7 +13,6 @@
 
   <properties>
     <shaded>io.argosy.shaded.test</shaded>
-    <argosy.forks>0.5C</argosy.forks>
     <argosy.skip>${argosy.skip.embedded}</argosy.skip>
   </properties>
 

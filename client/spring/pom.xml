@@ -12,7 +12,6 @@
   <description>The Java client in Spring Boot: beans, listeners, health and metrics</description>
 
   <properties>
-    <argosy.forks>0.5C</argosy.forks>
     <argosy.skip>${argosy.skip.embedded}</argosy.skip>
   </properties>
 

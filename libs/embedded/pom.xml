@@ -12,7 +12,6 @@
   <description>A whole cluster in one process</description>
 
   <properties>
-    <argosy.forks>0.5C</argosy.forks>
     <argosy.skip>${argosy.skip.embedded}</argosy.skip>
   </properties>
 

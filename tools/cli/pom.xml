@@ -13,7 +13,6 @@
 
   <properties>
     <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Drocketmq.log.level=WARN -Drocketmq.log.root=${project.build.directory}/official-client</argLine>
-    <argosy.forks>0.5C</argosy.forks>
     <argosy.skip>${argosy.skip.embedded}</argosy.skip>
   </properties>
 

@@ -637,7 +637,8 @@ final class Rules {
             if (expected.isPresent()
                     && (actual.isEmpty()
                             || actual.get().index() < expected.get().index()
-                            || (actual.get().index() == expected.get().index() && !interned(actual.get()).equals(interned(expected.get()))))) {
+                            || (actual.get().index() == expected.get().index()
+                                    && !interned(actual.get()).equals(interned(expected.get()))))) {
                 throw checks.violated(node, "E15 " + verb + " membership " + actual + ", in the log is " + expected);
             }
         }
