@@ -354,6 +354,8 @@ tests:
     input_series:
       - series: 'argosy_topic_at_risk{job="argosy",instance="a:1",topic="payments",largest_topic="clicks"}'
         values: _ _ 1x3 stale
+      - series: 'argosy_topic_at_risk{job="argosy",instance="b:1",topic="payments"}'
+        values: 0x10
     alert_rule_test:
       - alertname: ArgosyTopicAtRisk
         eval_time: 1m

@@ -163,7 +163,7 @@ public final class Broker implements AutoCloseable {
                 "argosy.publish", "Messages stored by this replica", () -> published.messages() + compact.messages());
         metrics.total(
                 "argosy.publish.bytes",
-                "Bytes of the entries that held them",
+                "Bytes of the log entries that hold the stored messages",
                 () -> published.bytes() + compact.bytes());
         replica.serverMetrics.beforeScrape(metrics.groups(new ConsumerGroupMetrics.Sources(
                 state.progress(),
@@ -185,7 +185,7 @@ public final class Broker implements AutoCloseable {
         metrics.waiting(state.pending(), () -> layer.leadership().view().self(), replica.ground.clock);
         metrics.gauge(
                 "argosy.topics.full",
-                "Topics that take no new messages, because they keep old ones for a group",
+                "Topics that reject sends because they must keep their unread messages",
                 () -> layer.gate().fullTopics().size());
     }
 

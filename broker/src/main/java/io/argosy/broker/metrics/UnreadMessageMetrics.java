@@ -45,24 +45,23 @@ public final class UnreadMessageMetrics {
 
     void update() {
         Map<Tags, Long> counts = new HashMap<>();
-        sources.topics.all().stream()
-                .limit(TOPICS_MAX)
-                .forEach(topic -> counts.put(Tags.of("topic", topic.name()), 0L));
+        Map<String, MultiGauge.Row<?>> risks = new HashMap<>();
+        sources.topics.all().stream().limit(TOPICS_MAX).forEach(topic -> {
+            counts.put(Tags.of("topic", topic.name()), 0L);
+            risks.put(topic.name(), riskRow(topic.name(), "", 0));
+        });
         sources.losses.get().stream()
                 .limit(TOPICS_MAX)
                 .forEach(loss -> counts.put(Tags.of("topic", loss.topic().name()), loss.messages()));
+        sources.atRisk.get().stream().limit(TOPICS_MAX).forEach(risk -> {
+            String topic = risk.topic().name();
+            risks.put(topic, riskRow(topic, risk.largest().topic().name(), 1));
+        });
         deleted.update(counts);
-        atRisk.register(
-                sources.atRisk.get().stream()
-                        .limit(TOPICS_MAX)
-                        .<MultiGauge.Row<?>>map(risk -> MultiGauge.Row.of(
-                                Tags.of(
-                                        "topic",
-                                        risk.topic().name(),
-                                        "largest_topic",
-                                        risk.largest().topic().name()),
-                                1))
-                        .toList(),
-                true);
+        atRisk.register(List.copyOf(risks.values()), true);
+    }
+
+    private static MultiGauge.Row<?> riskRow(String topic, String largestTopic, int value) {
+        return MultiGauge.Row.of(Tags.of("topic", topic, "largest_topic", largestTopic), value);
     }
 }

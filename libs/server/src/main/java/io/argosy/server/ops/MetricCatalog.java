@@ -208,7 +208,7 @@ public final class MetricCatalog {
                     "argosy_topic_at_risk",
                     "1 for a topic whose unread messages take at least 80% of its share of the reserve pool, while the"
                             + " log is at least half full or the topic rejects sends at its reserve. Only the leader"
-                            + " reports it. The label largest_topic is the topic that takes the most space in the log",
+                            + " reports 1. The label largest_topic is then the topic that takes the most space in the log",
                     "largest_topic",
                     "topic"),
             counter(
