@@ -15,12 +15,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** The Diagnostics call of a broker with a configuration file. The CLI's tests cover the whole support bundle. */
 final class DiagnosticsTest {
 
-    /** The secret that {@link BrokerOfFile} uses. */
+    /** The secret that {@link FileConfiguredBroker} uses. */
     private static final String CLUSTER_SECRET = "0123456789abcdef0123456789abcdef";
 
     @Test
     void aSecretInTheSettingsIsRedactedAndTheSizeIsLimited(@TempDir Path folder) throws Exception {
-        try (BrokerOfFile one = new BrokerOfFile(folder, "group: " + CLUSTER_SECRET)) {
+        try (FileConfiguredBroker one = new FileConfiguredBroker(folder, "group: " + CLUSTER_SECRET)) {
             for (int i = 10; i < 20; i++) {
                 Path crash = Files.createDirectories(folder.resolve("data/evidence/20270115-090000-0" + i));
                 Files.writeString(crash.resolve("what.txt"), "a line\n".repeat(50_000));

@@ -52,7 +52,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Writes what {@link GoldenFoldersTest} opens: the data folders of a small group, and in words what is in them. To be
+ * Writes what {@link GoldenDataDirectoriesTest} opens: the data folders of a small group, and in words what is in them. To be
  * run on the classes of a release, once, before anything that is stored changes; what it wrote is never written again.
  *
  * <pre>

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.EveryDoorTest.Needs;
-import io.argosy.broker.EveryDoorTest.Row;
-import io.argosy.broker.EveryDoorTest.Who;
+import io.argosy.broker.RpcAuthorizationMatrixTest.Needs;
+import io.argosy.broker.RpcAuthorizationMatrixTest.Row;
+import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
@@ -57,7 +57,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code client.openTo: this-machine} at the doors of {@link EveryDoorTest}, while access control is not on.
+ * {@code client.openTo: this-machine} at the doors of {@link RpcAuthorizationMatrixTest}, while access control is not on.
  * Callers are on another machine by saying so, as name servers do for their clients, or by coming to loopback from
  * another address of this one.
  */
@@ -72,16 +72,16 @@ final class OpenToTest {
     @TempDir
     private static Path folder;
 
-    private final Map<String, Row> rows = EveryDoorTest.rows();
-    private BrokerOfFile one;
+    private final Map<String, Row> rows = RpcAuthorizationMatrixTest.rows();
+    private FileConfiguredBroker one;
     private ManagedChannel port;
     private long version;
 
     @BeforeAll
     void start() throws Exception {
-        one = new BrokerOfFile(folder, "client.openTo: this-machine");
+        one = new FileConfiguredBroker(folder, "client.openTo: this-machine");
         port = one.channel(one.broker.clientAddress());
-        await().atMost(BrokerOfFile.PATIENCE)
+        await().atMost(FileConfiguredBroker.PATIENCE)
                 .until(() -> answer(port, SEND, Who.STRANGER, false).equals(IN));
         assertThat(answer(port, SEND, Who.WRITER, true))
                 .as("before there is any user")
@@ -101,7 +101,7 @@ final class OpenToTest {
                 .addAllLockedKeys(keeper.wrappedWith(one.secret, random))
                 .addUsers(User.newBuilder()
                         .setName(Who.WITHOUT_RIGHTS.name())
-                        .addSecrets(keeper.encrypt(EveryDoorTest.SECRET.getBytes(UTF_8), random)))
+                        .addSecrets(keeper.encrypt(RpcAuthorizationMatrixTest.SECRET.getBytes(UTF_8), random)))
                 .build();
         SettingsTable table = SettingsTable.newBuilder()
                 .setStamp(SettingsStamp.newBuilder()
@@ -125,20 +125,20 @@ final class OpenToTest {
     }
 
     private String answer(ManagedChannel channel, MethodDescriptor<?, ?> method, Who who, boolean elsewhere) {
-        Metadata headers = EveryDoorTest.headers(who);
+        Metadata headers = RpcAuthorizationMatrixTest.headers(who);
         headers.put(ClientHeaders.REMOTE, Boolean.toString(elsewhere));
         return answer(channel, method, headers);
     }
 
     /** A client on this machine, without a key. It has an id of its own: servers remember the ids that they refused. */
     private static Metadata neighbour() {
-        Metadata headers = EveryDoorTest.headers(Who.STRANGER);
+        Metadata headers = RpcAuthorizationMatrixTest.headers(Who.STRANGER);
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "neighbour");
         return headers;
     }
 
     private String answer(ManagedChannel channel, MethodDescriptor<?, ?> method, Metadata headers) {
-        return EveryDoorTest.answer(
+        return RpcAuthorizationMatrixTest.answer(
                 channel,
                 method,
                 Objects.requireNonNull(rows.get(method.getFullMethodName())).request(),
@@ -147,7 +147,7 @@ final class OpenToTest {
 
     @Test
     void everyDoorAsksOnlyClientsElsewhereForAUser() throws Exception {
-        List<MethodDescriptor<?, ?>> doors = EveryDoorTest.services().stream()
+        List<MethodDescriptor<?, ?>> doors = RpcAuthorizationMatrixTest.services().stream()
                 .flatMap(service -> service.getMethods().stream())
                 .filter(method -> Optional.ofNullable(rows.get(method.getFullMethodName()))
                         .filter(row -> row.needs() != Needs.NOTHING)
@@ -166,11 +166,11 @@ final class OpenToTest {
                     wrong.add(mode + " " + door.getFullMethodName() + " " + answers);
                 }
             }
-            assertThat(EveryDoorTest.answer(
+            assertThat(RpcAuthorizationMatrixTest.answer(
                             port,
                             AdminGrpc.getListTopicsMethod(),
                             ListTopicsRequest.getDefaultInstance(),
-                            EveryDoorTest.headers(Who.STRANGER)))
+                            RpcAuthorizationMatrixTest.headers(Who.STRANGER)))
                     .isEqualTo("UNAUTHENTICATED");
         }
 
@@ -185,7 +185,7 @@ final class OpenToTest {
         MethodDescriptor<?, ?> receive = MessagingServiceGrpc.getReceiveMessageMethod();
         access(AccessMode.ACCESS_MODE_OFF);
 
-        await().atMost(BrokerOfFile.PATIENCE)
+        await().atMost(FileConfiguredBroker.PATIENCE)
                 .until(() -> answer(namesrv, receive, Who.STRANGER, true).equals(OUT));
         assertThat(answer(namesrv, receive, Who.STRANGER, false)).isEqualTo(IN);
         assertThat(answer(namesrv, receive, Who.STRANGER, true)).isEqualTo(OUT);
@@ -221,7 +221,7 @@ final class OpenToTest {
         assertThat(classicRoute(InetAddress.getLoopbackAddress(), "")).contains("queueDatas");
         assertThat(classicRoute(from, "")).contains("this port needs a user", "argosy user create");
         assertThat(classicRoute(from, "guessed")).contains("this port needs a user", "with this secret");
-        assertThat(classicRoute(from, EveryDoorTest.SECRET)).contains("queueDatas");
+        assertThat(classicRoute(from, RpcAuthorizationMatrixTest.SECRET)).contains("queueDatas");
     }
 
     private static boolean reachesLoopbackAsItself(InetAddress from) {

@@ -29,10 +29,10 @@ final class ReloadTest {
 
     @Test
     void fullLogAcceptsMessagesAfterItsConfiguredLimitIsRaised(@TempDir Path folder) throws Exception {
-        try (BrokerOfFile one = new BrokerOfFile(folder, "raft.maxBytes: 1MiB")) {
+        try (FileConfiguredBroker one = new FileConfiguredBroker(folder, "raft.maxBytes: 1MiB")) {
             ManagedChannel port = one.channel(one.broker.clientAddress());
-            await().atMost(BrokerOfFile.PATIENCE).ignoreExceptions().until(() -> send(port) == Code.OK);
-            await().atMost(BrokerOfFile.PATIENCE)
+            await().atMost(FileConfiguredBroker.PATIENCE).ignoreExceptions().until(() -> send(port) == Code.OK);
+            await().atMost(FileConfiguredBroker.PATIENCE)
                     .pollInterval(Duration.ofMillis(1))
                     .until(() -> send(port) != Code.OK);
             assertThat(keys(reload(one, false))).isEmpty();
@@ -45,7 +45,7 @@ final class ReloadTest {
             one.write("raft.maxBytes: 64MiB", "topic.queues: 4");
             assertThat(keys(reload(one, false)))
                     .containsExactly("raft.maxBytes 1MiB 64MiB", "topic.queues 8 4 restart");
-            await().atMost(BrokerOfFile.PATIENCE).until(() -> send(port) == Code.OK);
+            await().atMost(FileConfiguredBroker.PATIENCE).until(() -> send(port) == Code.OK);
 
             one.write("raft.maxBytes: 1MiB");
             assertThat(reload(one, false).getWouldDelete()).contains("the oldest messages would be deleted");
@@ -55,7 +55,7 @@ final class ReloadTest {
         }
     }
 
-    private static ReloadResponse reload(BrokerOfFile one, boolean mayDelete) {
+    private static ReloadResponse reload(FileConfiguredBroker one, boolean mayDelete) {
         return one.admin()
                 .reload(ReloadRequest.newBuilder().setMayDelete(mayDelete).build());
     }
@@ -68,7 +68,7 @@ final class ReloadTest {
                 .toList();
     }
 
-    private static long limit(BrokerOfFile one) {
+    private static long limit(FileConfiguredBroker one) {
         return one.admin()
                 .describeReplica(DescribeReplicaRequest.getDefaultInstance())
                 .getLogMaxBytes();
@@ -82,8 +82,8 @@ final class ReloadTest {
                 .getSystemPropertiesBuilder()
                 .setMessageId(String.format(Locale.ROOT, "%032X", ++sent));
         return MessagingServiceGrpc.newBlockingStub(port)
-                .withInterceptors(
-                        MetadataUtils.newAttachHeadersInterceptor(EveryDoorTest.headers(EveryDoorTest.Who.STRANGER)))
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
+                        RpcAuthorizationMatrixTest.headers(RpcAuthorizationMatrixTest.Who.STRANGER)))
                 .sendMessage(request.build())
                 .getStatus()
                 .getCode();

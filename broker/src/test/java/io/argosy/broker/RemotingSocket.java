@@ -27,7 +27,7 @@ final class RemotingSocket implements AutoCloseable {
     RemotingSocket(HostPort server) throws IOException {
         InetSocketAddress address = server.resolve();
         socket = new Socket(address.getAddress(), address.getPort());
-        socket.setSoTimeout((int) BrokerOfFile.PATIENCE.toMillis());
+        socket.setSoTimeout((int) FileConfiguredBroker.PATIENCE.toMillis());
     }
 
     /** Returns the fields with an access key and a signature. */

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.argosy.broker.EveryDoorTest.Who;
+import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
 import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
@@ -71,17 +71,17 @@ final class TenantIsolationTest {
     @TempDir
     private static Path folder;
 
-    private BrokerOfFile one;
+    private FileConfiguredBroker one;
     private ManagedChannel port;
 
     @BeforeAll
     void start() throws Exception {
-        one = new BrokerOfFile(folder);
+        one = new FileConfiguredBroker(folder);
         port = one.channel(one.broker.clientAddress());
         assertOk(one.admin()
                 .replaceSettings(AccessSettings.replacement(settings(), 1))
                 .getStatus());
-        await().atMost(BrokerOfFile.PATIENCE)
+        await().atMost(FileConfiguredBroker.PATIENCE)
                 .ignoreExceptions()
                 .until(() -> send(Who.SUPERUSER, "orders").getCode() == Code.OK);
     }
@@ -101,7 +101,8 @@ final class TenantIsolationTest {
                 user(Who.WITHOUT_RIGHTS),
                 User.newBuilder().setName("searcher"),
                 User.newBuilder().setName("viewer"));
-        ClusterSettings.Builder settings = AccessSettings.withUsers(one.secret, EveryDoorTest.SECRET, users);
+        ClusterSettings.Builder settings =
+                AccessSettings.withUsers(one.secret, RpcAuthorizationMatrixTest.SECRET, users);
         for (String reader : List.of("searcher", "viewer", Who.READER.name(), Who.WATCHER.name())) {
             settings.addGrants(grant(reader, GRANTED_ACTION_SUBSCRIBE, "topic:orders"));
         }
@@ -269,12 +270,12 @@ final class TenantIsolationTest {
 
     private AdminGrpc.AdminBlockingStub admin(Who who) {
         return AdminGrpc.newBlockingStub(port)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(EveryDoorTest.headers(who)));
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
 
     private MessagingServiceGrpc.MessagingServiceBlockingStub client(Who who) {
         return MessagingServiceGrpc.newBlockingStub(port)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(EveryDoorTest.headers(who)));
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
 
     /** The ID of the message is the name of its topic. */
@@ -333,7 +334,7 @@ final class TenantIsolationTest {
     }
 
     private static Map<String, String> signed(String user, Map<String, String> fields) throws GeneralSecurityException {
-        return RemotingSocket.signed(user, EveryDoorTest.SECRET, fields);
+        return RemotingSocket.signed(user, RpcAuthorizationMatrixTest.SECRET, fields);
     }
 
     private String ask(int code, Map<String, String> fields) throws IOException {
@@ -345,7 +346,7 @@ final class TenantIsolationTest {
     private void awaitAudit(NoteKind kind, String... events) {
         ListChangesRequest request =
                 ListChangesRequest.newBuilder().addKinds(kind).setLimit(100).build();
-        await().atMost(BrokerOfFile.PATIENCE)
+        await().atMost(FileConfiguredBroker.PATIENCE)
                 .untilAsserted(() -> assertThat(one.admin().listChanges(request).getChangesList())
                         .map(NotedChange::getNote)
                         .map(note -> note.getBy().getUser() + ' ' + note.getAction() + ' ' + note.getResource())

@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import io.argosy.broker.EveryDoorTest.Who;
+import io.argosy.broker.RpcAuthorizationMatrixTest.Who;
 import io.argosy.broker.leader.publish.CompactBatches;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.ClusterSettings;
@@ -85,7 +85,7 @@ class TenantLimitsTest {
         cluster = LocalCluster.start(folder, 1);
         ClusterSettings.Builder settings = AccessSettings.withUsers(
                         ClusterSecret.load(cluster.secretFile),
-                        EveryDoorTest.SECRET,
+                        RpcAuthorizationMatrixTest.SECRET,
                         List.of(
                                 User.newBuilder().setName(Who.SUPERUSER.name()).setSuperuser(true),
                                 User.newBuilder().setName(Who.WITHOUT_RIGHTS.name()),
@@ -108,12 +108,13 @@ class TenantLimitsTest {
     }
 
     private static RemotingSocket connect(Who who) throws IOException {
-        return new RemotingSocket(cluster.broker(1).clientAddress().port(), who.name(), EveryDoorTest.SECRET);
+        return new RemotingSocket(
+                cluster.broker(1).clientAddress().port(), who.name(), RpcAuthorizationMatrixTest.SECRET);
     }
 
     private static Channel as(Who who) {
         return ClientInterceptors.intercept(
-                channel, MetadataUtils.newAttachHeadersInterceptor(EveryDoorTest.headers(who)));
+                channel, MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
 
     /** Sends one message on a stream and returns the first response. */

@@ -422,19 +422,19 @@ class TwoUsersTest {
     }
 
     private String produce(String user, long producer, long sequence) throws GeneralSecurityException {
-        return EveryDoorTest.answer(
+        return RpcAuthorizationMatrixTest.answer(
                 broker,
                 BulkGrpc.getProduceMethod(),
                 ProduceRequest.newBuilder()
                         .setTopic(TOPIC.getName())
-                        .addBatches(EveryDoorTest.batch(producer, sequence))
+                        .addBatches(RpcAuthorizationMatrixTest.batch(producer, sequence))
                         .build(),
                 headers(user, "producer@1"));
     }
 
     /** Each method, for the shop's names and for the neighbour's own, with each client id of the shop. */
     private List<String> whatIsAnsweredOtherwise() throws Exception {
-        Map<String, EveryDoorTest.Row> rows = EveryDoorTest.rows();
+        Map<String, RpcAuthorizationMatrixTest.Row> rows = RpcAuthorizationMatrixTest.rows();
         List<String> wrong = new ArrayList<>();
         for (ServiceDescriptor service : List.of(
                 MessagingServiceGrpc.getServiceDescriptor(),
@@ -443,12 +443,12 @@ class TwoUsersTest {
                 ClusterGrpc.getServiceDescriptor())) {
             for (MethodDescriptor<?, ?> method : service.getMethods()) {
                 String name = method.getFullMethodName();
-                EveryDoorTest.Row row = rows.get(name);
+                RpcAuthorizationMatrixTest.Row row = rows.get(name);
                 if (row == null) {
                     wrong.add("no row for " + name);
                     continue;
                 }
-                boolean isForAll = row.needs() == EveryDoorTest.Needs.NOTHING;
+                boolean isForAll = row.needs() == RpcAuthorizationMatrixTest.Needs.NOTHING;
                 boolean isBrokers = service.equals(CallsGrpc.getServiceDescriptor())
                         || service.equals(BulkGrpc.getServiceDescriptor());
                 for (String clientId : List.of(WORKER, PRODUCER)) {
@@ -483,7 +483,7 @@ class TwoUsersTest {
             MessageLite request,
             Metadata headers,
             List<String> wrong) {
-        String answer = EveryDoorTest.answer(server, method, request, headers);
+        String answer = RpcAuthorizationMatrixTest.answer(server, method, request, headers);
         if (!answer.equals(expected)) {
             wrong.add(method.getFullMethodName() + " at " + server.authority() + " "
                     + TextFormat.printer().printToString((com.google.protobuf.Message) request) + ": " + answer

@@ -76,7 +76,7 @@ class AttemptMutantsTest {
                         "leader/deadletter/RetentionDeadLetterJob.java",
                         ".filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));",
                         ".filter(known -> !known.name().isEmpty());",
-                        "leader.consume.ExpiringTest.lettersThemselvesAreDeleted"),
+                        "leader.consume.FailedMessageExpiryTest.lettersThemselvesAreDeleted"),
                 new Mutant(
                         "there is one attempt more than allowed",
                         "leader/leases/DeliverySettingsResolver.java",

@@ -57,8 +57,8 @@ class AdminQueryHandlerTest {
     private static final String OFFSET_ID = new OffsetMessageIds.Id(HostAddress.NONE, 7).text();
 
     private final Admin admin = new Admin();
-    private TestDoor door;
-    private TestDoor.Client tool;
+    private TestRemotingServer door;
+    private TestRemotingServer.Client tool;
 
     @BeforeEach
     void start() throws Exception {
@@ -66,12 +66,12 @@ class AdminQueryHandlerTest {
         tool = door.connect();
     }
 
-    private TestDoor open(int replica) throws Exception {
+    private TestRemotingServer open(int replica) throws Exception {
         List<ServerServiceDefinition> services = Stream.of(admin, new Leader(), new Telemetry())
                 .map(service ->
                         ServerInterceptors.useMarshalledMessages(service.bindService(), RawBytesMarshaller.INSTANCE))
                 .toList();
-        return TestDoor.open(replica, services, new Stored());
+        return TestRemotingServer.open(replica, services, new Stored());
     }
 
     @AfterEach
@@ -276,8 +276,8 @@ class AdminQueryHandlerTest {
     void theLeaderAloneTellsHowFastATopicGrows() throws Exception {
         Map<String, String> question = Map.of("statsName", "TOPIC_PUT_NUMS", "statsKey", "t");
         admin.created = TopicType.TOPIC_TYPE_NORMAL;
-        try (TestDoor follower = open(2);
-                TestDoor.Client other = follower.connect()) {
+        try (TestRemotingServer follower = open(2);
+                TestRemotingServer.Client other = follower.connect()) {
             tool.ask(315, question, "");
             other.ask(315, question, "");
             admin.written = 72_000;
@@ -293,14 +293,14 @@ class AdminQueryHandlerTest {
         }
     }
 
-    private TestDoor.Client consumer() throws Exception {
-        TestDoor.Client consumer = door.connect();
+    private TestRemotingServer.Client consumer() throws Exception {
+        TestRemotingServer.Client consumer = door.connect();
         consumer.ask(34, Map.of(), "{\"clientID\":\"a\",\"consumerDataSet\":[{\"groupName\":\"g\"}]}");
         return consumer;
     }
 
     /** What the consumer was asked; it answers {@code done}. */
-    private static RemotingFrame answerAt(TestDoor.Client consumer, int code) throws Exception {
+    private static RemotingFrame answerAt(TestRemotingServer.Client consumer, int code) throws Exception {
         RemotingFrame asked = consumer.next();
         while (asked.code() != code) {
             asked = consumer.next();
@@ -320,7 +320,7 @@ class AdminQueryHandlerTest {
 
     @Test
     void aConsumerIsAskedForItsStateByEitherOfItsIds() throws Exception {
-        try (TestDoor.Client consumer = consumer()) {
+        try (TestRemotingServer.Client consumer = consumer()) {
             for (String id : List.of("a", "a@g")) {
                 tool.send(RequestCode.GET_CONSUMER_STATE.number(), about("reader", id, Map.of()), "");
 
@@ -352,7 +352,7 @@ class AdminQueryHandlerTest {
                 .getLong(storeHostAt);
         assertThat((int) host).isEqualTo(tool.socket.getPort());
         String id = String.format(Locale.ROOT, "%016X%016X", host, 7);
-        try (TestDoor.Client consumer = consumer()) {
+        try (TestRemotingServer.Client consumer = consumer()) {
             tool.send(
                     RequestCode.REDELIVER_MESSAGE.number(),
                     about("manager", "a", Map.of("topic", "t", "msgId", id)),
@@ -371,7 +371,7 @@ class AdminQueryHandlerTest {
 
     @Test
     void aDeliveryNeedsTheRightsOfTheOperatorAndOfTheConsumer() throws Exception {
-        TestDoor.Client consumer = consumer();
+        TestRemotingServer.Client consumer = consumer();
         try (consumer) {
             RemotingFrame ofReader = tool.ask(
                     RequestCode.REDELIVER_MESSAGE.number(),

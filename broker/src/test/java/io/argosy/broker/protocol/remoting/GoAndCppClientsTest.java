@@ -75,12 +75,12 @@ class GoAndCppClientsTest {
     /** Offset commits take effect when this completes. */
     private final CompletableFuture<Void> replicated = new CompletableFuture<>();
 
-    private TestDoor door;
-    private TestDoor.Client client;
+    private TestRemotingServer door;
+    private TestRemotingServer.Client client;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestDoor.open(
+        door = TestRemotingServer.open(
                 2,
                 Stream.of(new Admin(), new Members(), new Messaging())
                         .map(service -> ServerInterceptors.useMarshalledMessages(

@@ -62,11 +62,11 @@ class HeartbeatsTest {
     /** Users in whose name the leader was asked for members. */
     private final List<String> watchers = new CopyOnWriteArrayList<>();
 
-    private TestDoor door;
+    private TestRemotingServer door;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestDoor.open(
+        door = TestRemotingServer.open(
                 1, List.of(bytes(sessions), ServerInterceptors.intercept(bytes(new Leader()), new Watchers())));
     }
 
@@ -150,7 +150,7 @@ class HeartbeatsTest {
     @Test
     void aMemberJoinsAgainAsTheUserThatItsKeyNamesNow() throws Exception {
         String said = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
-        try (TestDoor.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = door.connect()) {
             client.ask(HEARTBEAT, Map.of(), said);
             assertThat(watchers).containsOnly("");
 
@@ -161,7 +161,7 @@ class HeartbeatsTest {
         }
     }
 
-    private RemotingFrame heartbeat(TestDoor.Client client, String... consumers) throws Exception {
+    private RemotingFrame heartbeat(TestRemotingServer.Client client, String... consumers) throws Exception {
         return client.ask(
                 HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"consumerDataSet\":[" + String.join(",", consumers) + "]}");
     }
@@ -173,7 +173,7 @@ class HeartbeatsTest {
 
     @Test
     void subscriptionAppliesToItsGroupOnlyIfTheClientHasPermission() throws Exception {
-        try (TestDoor.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = door.connect()) {
             heartbeat(client, consumer("own", "t", "a = 1"));
             assertThat(door.clients.filters.find("own", "t").orElseThrow().text())
                     .isEqualTo("a = 1");
@@ -195,7 +195,7 @@ class HeartbeatsTest {
     @Test
     void producerGetsTransactionChecksWhileThereIsCapacityForThem() throws Exception {
         RecoverOrphanedTransactionCommand question = RecoverOrphanedTransactionCommand.getDefaultInstance();
-        try (TestDoor.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = door.connect()) {
             client.ask(HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"p\"}]}");
 
             assertThat(door.clients.sendCheck("p", "t", "", question)).isEqualTo(OfferResult.SENT);
@@ -210,9 +210,9 @@ class HeartbeatsTest {
     void anAnswerGoesToTheClientThatAskedAndToNoOtherOfItsName() throws Exception {
         String name = "{\"clientID\":\"10.0.0.1@7\"}";
         String question = RemotingProperties.text(Map.of(RemotingProperties.REPLY_TO, "10.0.0.1@7"));
-        try (TestDoor.Client thief = door.connect();
-                TestDoor.Client shop = door.connect();
-                TestDoor.Client other = door.connect()) {
+        try (TestRemotingServer.Client thief = door.connect();
+                TestRemotingServer.Client shop = door.connect();
+                TestRemotingServer.Client other = door.connect()) {
             thief.ask(HEARTBEAT, Map.of("AccessKey", "thief"), name);
             shop.ask(HEARTBEAT, Map.of("AccessKey", "shop"), name);
             thief.ask(HEARTBEAT, Map.of("AccessKey", "thief"), name);
@@ -240,7 +240,7 @@ class HeartbeatsTest {
 
     @Test
     void aConnectionHasRoomForSoManyGroups() throws Exception {
-        try (TestDoor.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = door.connect()) {
             String[] groups = IntStream.range(0, io.argosy.broker.protocol.remoting.RemotingClientSessions.GROUPS_MAX)
                     .mapToObj(i -> consumer("g" + i, "t", "a = 1"))
                     .toArray(String[]::new);
@@ -257,7 +257,7 @@ class HeartbeatsTest {
     @Test
     void subscriptionsOfAConnectionHaveALimitTogether() throws Exception {
         String half = "x".repeat(RemotingRequest.TEXT_BYTES_MAX / 2);
-        try (TestDoor.Client client = door.connect()) {
+        try (TestRemotingServer.Client client = door.connect()) {
             assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
 
@@ -269,9 +269,9 @@ class HeartbeatsTest {
 
     @Test
     void aFilterIsDroppedWithTheLastMemberOfItsGroup() throws Exception {
-        try (TestDoor.Client first = door.connect()) {
+        try (TestRemotingServer.Client first = door.connect()) {
             heartbeat(first, consumer("own", "t", "a = 1"));
-            try (TestDoor.Client second = door.connect()) {
+            try (TestRemotingServer.Client second = door.connect()) {
                 heartbeat(second, consumer("own", "t", "a = 2"));
                 assertThat(sqlFilter("own")).contains("a = 2");
             }
@@ -296,8 +296,8 @@ class HeartbeatsTest {
         memory.forceTake(memory.max() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
         String large = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer(group, "t", "x".repeat(250_000)) + "]}";
         String small = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
-        List<TestDoor.Client> clients = new ArrayList<>();
-        try (TestDoor.Client shop = door.connect()) {
+        List<TestRemotingServer.Client> clients = new ArrayList<>();
+        try (TestRemotingServer.Client shop = door.connect()) {
             RemotingFrame response;
             do {
                 clients.add(door.connect());
@@ -312,7 +312,7 @@ class HeartbeatsTest {
             assertThat(shop.ask(HEARTBEAT, Map.of("AccessKey", "shop"), small).code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
         } finally {
-            for (TestDoor.Client client : clients) {
+            for (TestRemotingServer.Client client : clients) {
                 client.close();
             }
         }
@@ -321,8 +321,8 @@ class HeartbeatsTest {
 
     @Test
     void aNameServerTakesNone() throws Exception {
-        try (TestDoor nameServer = TestDoor.open(0, List.of());
-                TestDoor.Client client = nameServer.connect()) {
+        try (TestRemotingServer nameServer = TestRemotingServer.open(0, List.of());
+                TestRemotingServer.Client client = nameServer.connect()) {
             assertThat(heartbeat(client, consumer("g", "t", "a = 1")).remark()).contains("to brokers");
         }
     }

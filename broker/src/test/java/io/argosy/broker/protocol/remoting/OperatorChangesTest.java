@@ -47,12 +47,12 @@ class OperatorChangesTest {
 
     private final List<SeekGroupRequest> seeks = new CopyOnWriteArrayList<>();
     private final List<ConfigureGroupRequest> configured = new CopyOnWriteArrayList<>();
-    private TestDoor door;
-    private TestDoor.Client client;
+    private TestRemotingServer door;
+    private TestRemotingServer.Client client;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestDoor.open(
+        door = TestRemotingServer.open(
                 2,
                 Stream.of(new Admin(), new Members(), new Messaging())
                         .map(service -> ServerInterceptors.useMarshalledMessages(

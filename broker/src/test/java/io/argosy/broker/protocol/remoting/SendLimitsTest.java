@@ -52,11 +52,11 @@ class SendLimitsTest {
     private static final Map<String, String> BATCH = sendFields("t", "batch", "true");
 
     private final Leader leader = new Leader();
-    private TestDoor door;
+    private TestRemotingServer door;
 
     @BeforeEach
     void start() throws Exception {
-        door = TestDoor.open(
+        door = TestRemotingServer.open(
                 1,
                 List.of(ServerInterceptors.useMarshalledMessages(
                         ServerInterceptors.intercept(leader, leader), RawBytesMarshaller.INSTANCE)));
@@ -200,7 +200,7 @@ class SendLimitsTest {
 
     @Test
     void aNameServerRejectsSendsAndLargeFramesWithoutReadingThem() throws Exception {
-        try (TestDoor nameServer = TestDoor.open(0, List.of());
+        try (TestRemotingServer nameServer = TestRemotingServer.open(0, List.of());
                 RemotingSocket client = new RemotingSocket(nameServer.port(), "", "")) {
             nameServer.limits.requests().forceTake(nameServer.limits.requests().max());
 

@@ -1,6 +1,6 @@
 package io.argosy.broker.simulation.leading;
 
-/** The entry point that {@code ExamTest} calls by reflection, after it has reloaded all classes with a planted fault. */
+/** The entry point that {@code PlantedBugDetectionTest} calls by reflection, after it has reloaded all classes with a planted fault. */
 public final class Exam {
 
     private Exam() {}

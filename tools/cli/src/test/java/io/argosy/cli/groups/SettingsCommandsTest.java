@@ -10,7 +10,7 @@ import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.TroubledCluster;
+import io.argosy.cli.UnhealthyCluster;
 import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
@@ -215,7 +215,7 @@ final class SettingsCommandsTest {
         try (AdminClient admin = asking.options.admin()) {
             List<GaugeValue> gauges = admin.describe(admin.groups().get(0)).getGaugesList();
 
-            assertThat(gauges).extracting(GaugeValue::getName).hasSameElementsAs(TroubledCluster.GAUGES);
+            assertThat(gauges).extracting(GaugeValue::getName).hasSameElementsAs(UnhealthyCluster.GAUGES);
             assertThat(gauges)
                     .filteredOn(gauge -> gauge.getName().contains("follower"))
                     .extracting(GaugeValue::getLabel)

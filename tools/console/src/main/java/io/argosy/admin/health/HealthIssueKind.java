@@ -8,7 +8,7 @@ import java.util.Locale;
  * {@code argosy group explain} display {@link HealthIssue}s and have no rules of their own.
  *
  * <p>A new kind needs a detection rule, texts in {@code web/troubles.js}, an alert, and a scenario in
- * {@code EveryTroubleTest}, which fails if one is missing. A threshold shared by a rule and its alert is a
+ * {@code HealthIssueCoverageTest}, which fails if one is missing. A threshold shared by a rule and its alert is a
  * {@link AlertThreshold}. The constant names appear in JSON and must not change.
  */
 public enum HealthIssueKind {

@@ -1,0 +1,118 @@
+package io.argosy.broker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SimpleConsumer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Messages sent together, on a real group whose leader stops in the middle. */
+@Timeout(180)
+final class AtomicSendClusterTest {
+
+    private static final int ORDERS = 120;
+    private static final int WORKERS = 3;
+    private static final Duration HELD = Duration.ofSeconds(30);
+
+    @TempDir
+    private static Path folder;
+
+    private final Set<String> done = ConcurrentHashMap.newKeySet();
+
+    @Test
+    void eachOrderIsProcessedExactlyOnceThoughItsLeaderStops() throws Exception {
+        ExecutorService workers = Executors.newFixedThreadPool(WORKERS);
+        try (LocalCluster cluster = LocalCluster.start(folder, 3);
+                ArgosyClient client = cluster.client();
+                Producer producer = client.producer().build()) {
+            for (int i = 0; i < ORDERS; i++) {
+                producer.sendOneWay(message("orders", Integer.toString(i)));
+            }
+            producer.flush();
+
+            List<Future<?>> working = new ArrayList<>();
+            for (int i = 0; i < WORKERS; i++) {
+                working.add(workers.submit(() -> process(client, producer)));
+            }
+            Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> done.size() > ORDERS / 4);
+            cluster.stopBroker(
+                    client.describeCluster().groups().get(0).leaderId().orElseThrow());
+            for (Future<?> each : working) {
+                each.get();
+            }
+
+            List<String> expected =
+                    IntStream.range(0, ORDERS).mapToObj(Integer::toString).toList();
+            Future<List<String>> bills = workers.submit(() -> read(client, "bills"));
+            assertThat(read(client, "parcels")).containsExactlyInAnyOrderElementsOf(expected);
+            assertThat(bills.get()).containsExactlyInAnyOrderElementsOf(expected);
+        } finally {
+            workers.shutdownNow();
+        }
+    }
+
+    private static Message message(String topic, String body) {
+        return Message.builder(topic, body.getBytes(UTF_8)).build();
+    }
+
+    private void process(ArgosyClient client, Producer producer) {
+        try (SimpleConsumer consumer = client.simpleConsumer("billing")
+                .subscribe("orders")
+                .awaitDuration(Duration.ofSeconds(1))
+                .build()) {
+            while (done.size() < ORDERS) {
+                for (ReceivedMessage order : consumer.receive(8, HELD)) {
+                    String number = new String(order.body(), UTF_8);
+                    try {
+                        producer.together()
+                                .acknowledge("billing", order)
+                                .add(message("bills", number))
+                                .add(message("parcels", number))
+                                .send();
+                        done.add(number);
+                    } catch (ArgosyException.Refused e) {
+                        // Somebody else has it by now, and nothing of this is stored.
+                        assertThat(e).hasMessageContaining("no longer held by this consumer");
+                    }
+                }
+            }
+        }
+    }
+
+    private static List<String> read(ArgosyClient client, String topic) {
+        List<String> bodies = new ArrayList<>();
+        try (PullConsumer reader = client.pullConsumer("reader").build()) {
+            reader.assignTopic(topic);
+            // An empty poll is the end only once all are there; it shows that none is there twice.
+            // A poll may bring a single message, so the next one follows at once.
+            Awaitility.await()
+                    .atMost(Duration.ofMinutes(1))
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> {
+                        List<ReceivedMessage> some = reader.poll(Duration.ofSeconds(2));
+                        some.forEach(message -> bodies.add(new String(message.body(), UTF_8)));
+                        return some.isEmpty() && bodies.size() >= ORDERS;
+                    });
+        }
+        return bodies;
+    }
+}

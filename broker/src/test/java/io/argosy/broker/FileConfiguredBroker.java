@@ -1,0 +1,114 @@
+package io.argosy.broker;
+
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.namesrv.Namesrv;
+import io.argosy.namesrv.NamesrvConfig;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.raft.storage.FileSystemDisk;
+import io.argosy.server.config.HostPort;
+import io.argosy.server.config.ResolvedConfig;
+import io.argosy.server.config.ServerArguments;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerProver;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.ManagedChannel;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A name server and a group of one replica in this JVM, which reads a file as a process does. It has the topic of
+ * {@link ClientRequests}.
+ */
+final class FileConfiguredBroker implements AutoCloseable {
+
+    static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    final Namesrv namesrv;
+    final Broker broker;
+    final ClusterSecret secret;
+
+    private final Path folder;
+    private final ReplicaAddresses addresses = LocalCluster.freeAddresses();
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final ManagedChannel admin;
+
+    /** @param keys {@code dotted.name: value}, each */
+    FileConfiguredBroker(Path folder, String... keys) throws Exception {
+        this.folder = folder;
+        Path secretFile = Files.writeString(folder.resolve("secret"), "0123456789abcdef0123456789abcdef\n");
+        secret = ClusterSecret.load(secretFile);
+        namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
+        write(keys);
+        ResolvedConfig config = read();
+        broker = Broker.start(
+                BrokerConfigKeys.configOf(config),
+                new ConfigReloader.ConfigSource(config, this::read),
+                new FileSystemDisk(),
+                InstantSource.system(),
+                (exitCode, cause) -> {
+                    throw new AssertionError("the replica halted", cause);
+                });
+        broker.node().bootstrap().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        await().atMost(PATIENCE)
+                .until(() -> broker.hasAllFeatures() && broker.node().status().leading());
+        PeerProver prover = new PeerProver(secret, "admin", new SecureRandom(), PATIENCE);
+        admin = prover.connect(addresses.admin().resolve(), 1 << 20);
+        channels.add(admin);
+        prover.prove(admin).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        var unused = admin().createTopic(CreateTopicRequest.newBuilder()
+                .setName(ClientRequests.TOPIC.getName())
+                .build());
+    }
+
+    /** The file has these from now on, beside its addresses. */
+    void write(String... keys) throws IOException {
+        List<String> lines = new ArrayList<>(List.of(
+                "replica: 1",
+                "dataFolder: " + folder.resolve("data"),
+                "secretFile: " + folder.resolve("secret"),
+                "namesrv: " + namesrv.registrationAddress(),
+                "replicas: 1.client=" + addresses.client() + ",1.peer=" + addresses.peer() + ",1.admin="
+                        + addresses.admin(),
+                "client.port: " + addresses.client().port(),
+                "peer.port: " + addresses.peer().port(),
+                "admin.port: " + addresses.admin().port(),
+                "ops.port: 0",
+                "raft.segmentSize: 2MiB"));
+        lines.addAll(List.of(keys));
+        Files.write(folder.resolve("broker.yaml"), lines);
+    }
+
+    private ResolvedConfig read() {
+        return ServerArguments.parse(
+                        List.of("--config", folder.resolve("broker.yaml").toString()))
+                .load(BrokerConfigKeys.ALL, Map.of());
+    }
+
+    AdminGrpc.AdminBlockingStub admin() {
+        return AdminGrpc.newBlockingStub(admin).withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    ManagedChannel channel(HostPort address) {
+        ManagedChannel channel =
+                PeerEndpoints.channel(address.resolve(), 1 << 20).build();
+        channels.add(channel);
+        return channel;
+    }
+
+    @Override
+    public void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        broker.close();
+        namesrv.close();
+    }
+}

@@ -1,0 +1,366 @@
+package io.argosy.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.backup.BackupState;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.pending.PendingEnqueueBatcher;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.pending.PendingMessageTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.ReceivedMessage;
+import io.argosy.client.SimpleConsumer;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.RaiseFeaturesRequest;
+import io.argosy.proto.v2.Message;
+import io.argosy.raft.EntryType;
+import io.argosy.raft.RaftConfig.FlushMode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Data folders that an earlier release wrote, see {@link GoldenWriter}: this one must find in them what that one said
+ * is in them, and go on.
+ */
+final class GoldenDataDirectoriesTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    /**
+     * The replicas' time when a folder is reopened, whatever the date of the machine. It must be later than the end of
+     * every lease in the newest folder.
+     */
+    private static final Instant REOPENED_AT = Instant.parse("2026-12-27T09:15:00Z");
+
+    enum Written {
+        LEVEL_1_FSYNC("level-1/fsync", FlushMode.FSYNC),
+        LEVEL_1_ASYNC("level-1/async", FlushMode.ASYNC),
+        LEVEL_5("level-5/fsync", FlushMode.FSYNC),
+        LEVEL_7("level-7/fsync", FlushMode.FSYNC),
+        LEVEL_10("level-10/fsync", FlushMode.FSYNC),
+        LEVEL_13("level-13/fsync", FlushMode.FSYNC),
+        LEVEL_14("level-14/fsync", FlushMode.FSYNC),
+        LEVEL_15("level-15/fsync", FlushMode.FSYNC),
+        LEVEL_16("level-16/fsync", FlushMode.FSYNC);
+
+        private final String name;
+        private final FlushMode flush;
+
+        Written(String name, FlushMode flush) {
+            this.name = name;
+            this.flush = flush;
+        }
+    }
+
+    @TempDir
+    private Path folder;
+
+    @ParameterizedTest
+    @EnumSource(Written.class)
+    void whatAnEarlierReleaseStoredIsReadWhole(Written written) throws Exception {
+        unpack(written);
+        for (int id = 1; id <= 3; id++) {
+            try (StoppedReplica replica = open(id, written.flush)) {
+                assertThat(replica.log()).isEqualTo(expected("log-" + id));
+                assertThat(replica.rows()).isEqualTo(expected("rows-" + id));
+                assertThat(stored(replica.view())).isEqualTo(stored(expected("view-" + id)));
+                assertThat(replica.holdsSnapshot()).isEqualTo(written.flush == FlushMode.ASYNC && id == 3);
+            }
+        }
+    }
+
+    /**
+     * Without what a release works out of the progress for operators; the rows of the progress are compared to the
+     * byte.
+     */
+    private static List<String> stored(List<String> view) {
+        return view.stream()
+                .map(line -> line.replaceFirst("(progress .*) base \\d+ above \\d+(.*) lag \\d+", "$1$2"))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = Written.class,
+            names = {"LEVEL_5", "LEVEL_7"})
+    void pendingMessagesOfAnEarlierReleaseAreDeliveredIntactAndOnceAtTheNewestLevel(Written written) throws Exception {
+        unpack(written);
+        try (StoppedReplica replica = open(2, written.flush)) {
+            replica.view();
+            replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+            ReplicatedState state = replica.replicated();
+            List<PendingMessageTable.DueTicket> dues = new ArrayList<>();
+            state.pending().scanHalves(0, Long.MAX_VALUE, dues::add);
+            state.pending().scan(0, Long.MAX_VALUE, dues::add);
+            List<PendingMessage> waiting = dues.stream()
+                    .flatMap(due -> state.pending().find(due.ticket()).stream())
+                    .filter(PendingMessage::isPending)
+                    .toList();
+            List<String> bodies = new ArrayList<>();
+            for (PendingMessage message : waiting) {
+                bodies.add(Message.parseFrom(message.bytes()).getBody().toStringUtf8());
+            }
+            long before = state.queues().appended();
+
+            for (int times = 0; times < 2; times++) {
+                PendingEnqueueBatcher releases =
+                        new PendingEnqueueBatcher(1, (release, messages) -> replica.apply(release));
+                waiting.forEach(releases::add);
+                releases.flush();
+            }
+
+            assertThat(bodies).containsExactly("open", "after PT24H");
+            assertThat(state.queues().appended()).isEqualTo(before + 2);
+            assertThat(state.pending().totals()).isEqualTo(new PendingMessageTable.Totals(0, 0));
+        }
+    }
+
+    @Test
+    void level10KeepsLeasesInFlightAndDeletedTopics() throws Exception {
+        unpack(Written.LEVEL_10);
+        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+            replica.view();
+            replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+            ReplicatedState state = replica.replicated();
+
+            assertThat(state.progress().group("parcels-couriers").orElseThrow().queues())
+                    .extracting(QueueView::inFlight)
+                    .containsExactly(5L);
+            assertThat(state.progress().group("stops-couriers").orElseThrow().queues())
+                    .extracting(QueueView::inFlight)
+                    .containsExactly(2L);
+            assertThat(state.topics().deleted()).extracting(TopicView::name).containsExactly("drafts");
+        }
+    }
+
+    @Test
+    void level13KeepsAckTimeoutsRedrivenMessagesAndTenantLimits() throws Exception {
+        unpack(Written.LEVEL_13);
+        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+            List<String> view = replica.view();
+            ReplicatedState state = replica.replicated();
+
+            assertThat(state.features().current()).isEqualTo(13);
+            assertThat(state.progress().settings("clerks").ackTimeout()).contains(GoldenLevel13Features.ACK_TIMEOUT);
+            assertThat(view)
+                    .filteredOn(line -> line.startsWith("message claims"))
+                    .hasSize(2);
+            assertThat(ClusterSettings.parseFrom(
+                                    state.settings().current().orElseThrow().content())
+                            .getUsersList())
+                    .anyMatch(
+                            user -> user.getTopics() == 5 && user.getGroups() == 6 && user.getRemotingAdminDisabled());
+        }
+    }
+
+    @Test
+    void level14KeepsMultiQueueEntriesOpenIndexRowsAndConsumerRecords() throws Exception {
+        unpack(Written.LEVEL_14);
+        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+            assertThat(replica.rows()).as("index journal").anyMatch(row -> row.startsWith("queue-index ffffffff"));
+            List<String> view = replica.view();
+            ReplicatedState state = replica.replicated();
+
+            assertThat(state.features().current()).isEqualTo(14);
+            assertThat(replica.entries())
+                    .filteredOn(entry -> entry.type() == EntryType.COMMAND)
+                    .extracting(entry -> Command.kindOf(entry.payload()))
+                    .contains(Command.Kind.PUBLISH_MULTI, Command.Kind.RECORD_CONSUMERS);
+            assertThat(view)
+                    .filteredOn(line -> line.startsWith("message sensors"))
+                    .hasSize(GoldenLevel14Features.QUEUES * GoldenLevel14Features.ROUNDS + 1);
+            assertThat(state.consumers().get(GoldenLevel14Features.CONSUMER_RECORD.digest()))
+                    .isEqualTo(GoldenLevel14Features.CONSUMER_RECORD.value());
+        }
+    }
+
+    @Test
+    void level16KeepsSavedMessagesAndReserves() throws Exception {
+        unpack(Written.LEVEL_16);
+        try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
+            assertThat(replica.rows())
+                    .filteredOn(row -> row.startsWith("saved "))
+                    .hasSize(2);
+            List<String> view = replica.view();
+            ReplicatedState state = replica.replicated();
+            TopicView topic = state.topics().topic(GoldenLevel16Features.TOPIC).orElseThrow();
+
+            assertThat(topic.reserveBytes()).isEqualTo(GoldenLevel16Features.RESERVE_BYTES);
+            assertThat(state.queues().minOffset(topic.topicId(), 0)).isEqualTo(1);
+            assertThat(state.queues().firstInLog(topic.topicId(), 0)).isEqualTo(3);
+            assertThat(view)
+                    .filteredOn(line -> line.startsWith("message bookings"))
+                    .hasSize(2);
+        }
+    }
+
+    @Test
+    void level15KeepsTheBackupStateOfARestoredGroup() throws Exception {
+        unpack(Written.LEVEL_15);
+        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+            replica.view();
+            BackupState backup = replica.replicated().backup().current();
+
+            assertThat(replica.entries())
+                    .filteredOn(entry -> entry.type() == EntryType.COMMAND)
+                    .extracting(entry -> Command.kindOf(entry.payload()))
+                    .contains(
+                            Command.Kind.RESTORED,
+                            Command.Kind.CONFIGURE_BACKUP,
+                            Command.Kind.BACKUP_TIMELINE,
+                            Command.Kind.BACKUP_PROGRESS);
+            assertThat(backup.mode()).isEqualTo(BackupState.Mode.ON);
+            assertThat(backup.window()).isEqualTo(GoldenLevel15Features.WINDOW);
+            assertThat(backup.timeline().orElseThrow().id()).isEqualTo(GoldenLevel15Features.TIMELINE);
+            assertThat(backup.parent().orElseThrow().timeline()).isEqualTo(GoldenLevel15Features.PARENT);
+            assertThat(backup.progress().damage()).isEqualTo(GoldenLevel15Features.DAMAGE);
+            assertThat(backup.gaps()).singleElement().matches(gap -> !gap.isOpen());
+        }
+    }
+
+    @Test
+    void leasedAndDelayedMessagesOfLevel10AreDeliveredWhenTheirTimeHasPassed() throws Exception {
+        unpack(Written.LEVEL_10);
+        try (LocalCluster cluster = LocalCluster.reopen(
+                        folder, 3, GoldenWriter.storage(FlushMode.FSYNC), GoldenWriter.disk(), REOPENED_AT);
+                ArgosyClient client = ArgosyClient.builder()
+                        .endpoints(cluster.endpoints())
+                        .accessKey(GoldenFeatures.USER, GoldenFeatures.SECRET)
+                        .tlsToAnybody()
+                        .requestTimeout(OfficialOrders.REQUEST_TIMEOUT)
+                        .build()) {
+            await().atMost(PATIENCE).until(() -> {
+                int leader = cluster.awaitLeader();
+                var unused = cluster.admin(leader).raiseFeatures(RaiseFeaturesRequest.getDefaultInstance());
+                return cluster.broker(leader).hasAllFeatures();
+            });
+            for (int id = 1; id <= 3; id++) {
+                cluster.broker(id).pass(Duration.ofDays(2));
+            }
+
+            assertThat(consume(client, "parcels-couriers", "parcels", 5))
+                    .containsExactlyInAnyOrder("parcel 1", "parcel 2", "parcel 3", "parcel 4", "parcel 5");
+            assertThat(consume(client, "stops-couriers", "stops", 5))
+                    .containsExactlyInAnyOrder("stop 1", "stop 2", "stop 3", "stop 4", "stop 5")
+                    .containsSubsequence("stop 1", "stop 3", "stop 5")
+                    .containsSubsequence("stop 2", "stop 4");
+            assertThat(consume(client, "inspectors", "faulty", 1)).containsExactly("a faulty part");
+            assertThat(consume(client, "sleepers", "reminders", 3))
+                    .containsExactlyInAnyOrder("after PT0.2S", "after PT24H", "copied");
+        }
+    }
+
+    /** Receives and acknowledges at least so many messages, and returns their bodies. */
+    private static List<String> consume(ArgosyClient client, String group, String topic, int count) {
+        List<String> bodies = new ArrayList<>();
+        try (SimpleConsumer consumer =
+                client.simpleConsumer(group).subscribe(topic).build()) {
+            while (bodies.size() < count) {
+                for (ReceivedMessage message : GoldenFeatures.receive(consumer, 1)) {
+                    bodies.add(new String(message.body(), StandardCharsets.UTF_8));
+                    consumer.ack(message);
+                }
+            }
+        }
+        return bodies;
+    }
+
+    /** Equal to the byte: replicas of both releases side by side hold the same. */
+    @ParameterizedTest
+    @EnumSource(value = Written.class, names = "LEVEL_1_ASYNC", mode = EnumSource.Mode.EXCLUDE)
+    void anOldLogLeadsToTheSameRowsAsBefore(Written written) throws Exception {
+        unpack(written);
+        try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
+            assertThat(GoldenWriter.replayed(replica.entries())).isEqualTo(expected("replayed"));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Written.class)
+    void aGroupOfAnEarlierReleaseGoesOn(Written written) throws Exception {
+        unpack(written);
+        try (LocalCluster cluster =
+                LocalCluster.reopen(folder, 3, GoldenWriter.storage(written.flush), GoldenWriter.disk(), REOPENED_AT)) {
+            OfficialOrders orders = written.compareTo(Written.LEVEL_7) >= 0
+                    ? new OfficialOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET)
+                    : new OfficialOrders(cluster.endpoints());
+            try (Producer producer = orders.producer()) {
+                orders.send(producer, 1000, 1010);
+            }
+            Set<String> unread = expected("view-2").stream()
+                    .filter(line -> line.startsWith("message " + OfficialOrders.TOPIC))
+                    .map(line -> line.replaceFirst(".*: ", ""))
+                    .collect(Collectors.toCollection(HashSet::new));
+            expected("acked").forEach(unread::remove);
+            for (int i = 1000; i < 1010; i++) {
+                unread.add(OfficialOrders.text(i));
+            }
+
+            assertThat(orders.receive(unread.size())).containsExactlyInAnyOrderElementsOf(unread);
+            awaitEqual(cluster);
+        }
+        List<String> old = new ArrayList<>(expected("view-2"));
+        old.removeIf(line -> !line.startsWith("topic") && !line.startsWith("message"));
+        for (int id = 1; id <= 3; id++) {
+            try (StoppedReplica replica = open(id, written.flush)) {
+                assertThat(replica.view()).containsAll(old).anyMatch(line -> line.endsWith(OfficialOrders.text(1009)));
+            }
+        }
+    }
+
+    /** Also with the older log, where a replica began with a snapshot. */
+    private static void awaitEqual(LocalCluster cluster) {
+        await().atMost(PATIENCE).until(() -> {
+            Set<Long> applied = new HashSet<>();
+            for (int id = 1; id <= 3; id++) {
+                var status = cluster.broker(id).node().status();
+                applied.add(status.backfilling() ? -1 : status.appliedIndex());
+            }
+            return applied.size() == 1 && !applied.contains(-1L);
+        });
+    }
+
+    private StoppedReplica open(int id, FlushMode flush) throws IOException {
+        return StoppedReplica.open(LocalCluster.dataFolder(folder, id), GoldenWriter.storage(flush));
+    }
+
+    private List<String> expected(String name) throws IOException {
+        return GoldenWriter.expected(folder, name);
+    }
+
+    private void unpack(Written written) throws IOException {
+        String name = "/golden/" + written.name + ".zip";
+        try (InputStream packed = Objects.requireNonNull(GoldenDataDirectoriesTest.class.getResourceAsStream(name));
+                ZipInputStream zip = new ZipInputStream(packed)) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path file = folder.resolve(entry.getName());
+                Files.createDirectories(file.resolveSibling(""));
+                Files.copy(zip, file);
+            }
+        }
+    }
+}

@@ -1,0 +1,863 @@
+package io.argosy.broker;
+
+import static io.argosy.broker.ClientRequests.GROUP;
+import static io.argosy.broker.ClientRequests.QUEUE;
+import static io.argosy.broker.ClientRequests.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Empty;
+import com.google.protobuf.Message;
+import com.google.protobuf.MessageLite;
+import io.argosy.broker.api.RecallHandle;
+import io.argosy.broker.restore.RestoreConfig;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.AlterTopicRequest;
+import io.argosy.proto.v1.BuryMessageRequest;
+import io.argosy.proto.v1.ChangeStageRequest;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.ConfigureGroupRequest;
+import io.argosy.proto.v1.CountTimersRequest;
+import io.argosy.proto.v1.CreateTopicRequest;
+import io.argosy.proto.v1.DeleteGroupRequest;
+import io.argosy.proto.v1.DeleteTopicRequest;
+import io.argosy.proto.v1.DescribeCallerRequest;
+import io.argosy.proto.v1.DescribeClusterRequest;
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeLeftRequest;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeSettingsRequest;
+import io.argosy.proto.v1.DescribeTopicRequest;
+import io.argosy.proto.v1.DropFilterRequest;
+import io.argosy.proto.v1.ExplainMessageRequest;
+import io.argosy.proto.v1.FetchRequest;
+import io.argosy.proto.v1.FindMessagesRequest;
+import io.argosy.proto.v1.FinishTransactionRequest;
+import io.argosy.proto.v1.ForgetTopicRequest;
+import io.argosy.proto.v1.Grant;
+import io.argosy.proto.v1.GrantedAction;
+import io.argosy.proto.v1.ListChangesRequest;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.proto.v1.ListDeadLettersRequest;
+import io.argosy.proto.v1.ListGroupsRequest;
+import io.argosy.proto.v1.ListMissingRightsRequest;
+import io.argosy.proto.v1.ListTimersRequest;
+import io.argosy.proto.v1.ListTopicsRequest;
+import io.argosy.proto.v1.ListTransactionsRequest;
+import io.argosy.proto.v1.NoteKind;
+import io.argosy.proto.v1.NotedChange;
+import io.argosy.proto.v1.ProduceRequest;
+import io.argosy.proto.v1.PurgeTopicRequest;
+import io.argosy.proto.v1.RecallTimerRequest;
+import io.argosy.proto.v1.RedriveRequest;
+import io.argosy.proto.v1.ReplaceSettingsRequest;
+import io.argosy.proto.v1.SealSecretRequest;
+import io.argosy.proto.v1.SeekGroupRequest;
+import io.argosy.proto.v1.SpreadTopicRequest;
+import io.argosy.proto.v1.UndeleteRequest;
+import io.argosy.proto.v1.User;
+import io.argosy.proto.v2.Address;
+import io.argosy.proto.v2.ClientType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Endpoints;
+import io.argosy.proto.v2.FilterExpression;
+import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.NotifyClientTerminationRequest;
+import io.argosy.proto.v2.QueryAssignmentRequest;
+import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.proto.v2.QueryRouteResponse;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.Subscription;
+import io.argosy.proto.v2.SubscriptionEntry;
+import io.argosy.proto.v2.SyncLiteSubscriptionRequest;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.config.HostPort;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServiceDescriptor;
+import io.grpc.stub.MetadataUtils;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Each method of each service on each port, and each kind of caller, with access control on. A method that has no row
+ * here fails: say what it needs.
+ */
+@Timeout(180)
+class RpcAuthorizationMatrixTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final String SECRET = "s3cret";
+    /** As {@code argosy} writes it. */
+    private static final DateTimeFormatter DATE =
+            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    /** What a caller must have. */
+    enum Needs {
+        NOTHING,
+        /** Any right to the topic. */
+        TO_KNOW_THE_TOPIC,
+        TO_PUBLISH,
+        TO_SUBSCRIBE,
+        /** Messages that are sent together with acknowledgements. */
+        TO_DO_BOTH,
+        /** To be some user. */
+        A_USER,
+        TO_DESCRIBE,
+        TO_MANAGE,
+        /** Messages that others may read afterwards. */
+        TO_MANAGE_AND_SUBSCRIBE,
+        TO_BE_SUPERUSER,
+        /** No user may. */
+        THE_CLUSTER_SECRET
+    }
+
+    /** Who calls, and what it was granted. */
+    enum Who {
+        STRANGER(Set.of()),
+        FORGER(Set.of()),
+        WITHOUT_RIGHTS(Set.of(Needs.A_USER)),
+        READER(Set.of(Needs.A_USER, Needs.TO_KNOW_THE_TOPIC, Needs.TO_SUBSCRIBE)),
+        WRITER(Set.of(Needs.A_USER, Needs.TO_KNOW_THE_TOPIC, Needs.TO_PUBLISH)),
+        WATCHER(Set.of(Needs.A_USER, Needs.TO_KNOW_THE_TOPIC, Needs.TO_DESCRIBE)),
+        MANAGER(Set.of(Needs.A_USER, Needs.TO_KNOW_THE_TOPIC, Needs.TO_DESCRIBE, Needs.TO_MANAGE)),
+        SUPERUSER(Set.of(
+                Needs.A_USER,
+                Needs.TO_KNOW_THE_TOPIC,
+                Needs.TO_SUBSCRIBE,
+                Needs.TO_PUBLISH,
+                Needs.TO_DO_BOTH,
+                Needs.TO_DESCRIBE,
+                Needs.TO_MANAGE,
+                Needs.TO_MANAGE_AND_SUBSCRIBE,
+                Needs.TO_BE_SUPERUSER));
+
+        @SuppressWarnings("ImmutableEnumChecker") // It cannot be changed.
+        private final Set<Needs> has;
+
+        Who(Set<Needs> has) {
+            this.has = has;
+        }
+
+        private boolean isUser() {
+            return this != STRANGER && this != FORGER;
+        }
+    }
+
+    /** @param request of the kind that the method takes */
+    record Row(Needs needs, MessageLite request) {}
+
+    @TempDir
+    private Path folder;
+
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final List<ReplicaRestore> standbys = new ArrayList<>();
+    private LocalCluster cluster;
+
+    @BeforeEach
+    void start() throws Exception {
+        cluster = LocalCluster.start(folder, 3);
+        var admin = cluster.admin(1);
+        await().atMost(PATIENCE)
+                .until(() -> admin.describeReplica(DescribeReplicaRequest.getDefaultInstance())
+                                .getFeatureLevelInForce()
+                        == Feature.LEVEL_SUPPORTED);
+        assertThat(admin.createTopic(CreateTopicRequest.newBuilder()
+                                .setName(TOPIC.getName())
+                                .build())
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertThat(admin.replaceSettings(AccessSettings.replacement(settings(), 1))
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+        for (int replica = 1; replica <= 3; replica++) {
+            var each = cluster.admin(replica);
+            await().atMost(PATIENCE)
+                    .until(() -> each.describeSettings(DescribeSettingsRequest.getDefaultInstance())
+                            .hasTable());
+        }
+    }
+
+    @AfterEach
+    void stop() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        standbys.forEach(ReplicaRestore::close);
+        cluster.close();
+    }
+
+    private ClusterSettings settings() throws Exception {
+        List<User.Builder> users = Stream.of(Who.values())
+                .filter(Who::isUser)
+                .map(who -> User.newBuilder().setName(who.name()).setSuperuser(who == Who.SUPERUSER))
+                .toList();
+        ClusterSettings.Builder settings =
+                AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users);
+        for (String resource : List.of("topic:orders", "group:billing", "cluster")) {
+            settings.addGrants(grant(Who.WATCHER, GrantedAction.GRANTED_ACTION_DESCRIBE, resource))
+                    .addGrants(grant(Who.MANAGER, GrantedAction.GRANTED_ACTION_MANAGE, resource));
+        }
+        return settings.addGrants(grant(Who.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
+                .addGrants(grant(Who.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:billing"))
+                .addGrants(grant(Who.READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
+                .addGrants(grant(Who.WRITER, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
+                .build();
+    }
+
+    private static Grant grant(Who who, GrantedAction action, String resource) {
+        return Grant.newBuilder()
+                .setUser(who.name())
+                .setAction(action)
+                .setResource(resource)
+                .build();
+    }
+
+    static Map<String, Row> rows() {
+        Map<String, Row> rows = new HashMap<>();
+        String messaging = "apache.rocketmq.v2.MessagingService/";
+        ClientRequests.OF_TOPICS.forEach((method, request) -> rows.put(
+                (method.equals("EndTransactions") ? "argosy.v1.Calls/" : messaging) + method,
+                new Row(method.equals("QueryOffset") ? Needs.TO_SUBSCRIBE : Needs.TO_PUBLISH, request)));
+        ClientRequests.OF_TOPICS_AND_GROUPS.forEach((method, request) -> rows.put(
+                (Set.of("SendTogether", "ShareQueues", "RenewLeases").contains(method) ? "argosy.v1.Calls/" : messaging)
+                        + method,
+                new Row(method.equals("SendTogether") ? Needs.TO_DO_BOTH : Needs.TO_SUBSCRIBE, request)));
+        rows.put(
+                messaging + "ReceiveMessage",
+                new Row(
+                        Needs.TO_SUBSCRIBE,
+                        ReceiveMessageRequest.newBuilder()
+                                .setGroup(GROUP)
+                                .setMessageQueue(QUEUE)
+                                .setBatchSize(1)
+                                .setInvisibleDuration(com.google.protobuf.Duration.newBuilder()
+                                        .setSeconds(10))
+                                .setLongPollingTimeout(com.google.protobuf.Duration.getDefaultInstance())
+                                .build()));
+        rows.put(
+                messaging + "QueryRoute",
+                new Row(
+                        Needs.TO_KNOW_THE_TOPIC,
+                        QueryRouteRequest.newBuilder().setTopic(TOPIC).build()));
+        rows.put(
+                messaging + "SyncLiteSubscription",
+                new Row(Needs.NOTHING, SyncLiteSubscriptionRequest.getDefaultInstance()));
+        rows.put(
+                messaging + "QueryAssignment",
+                new Row(
+                        Needs.TO_SUBSCRIBE,
+                        QueryAssignmentRequest.newBuilder()
+                                .setTopic(TOPIC)
+                                .setGroup(GROUP)
+                                .build()));
+        rows.put(
+                messaging + "Heartbeat",
+                new Row(
+                        Needs.TO_SUBSCRIBE,
+                        HeartbeatRequest.newBuilder()
+                                .setClientType(ClientType.PUSH_CONSUMER)
+                                .setGroup(GROUP)
+                                .build()));
+        rows.put(
+                messaging + "NotifyClientTermination",
+                new Row(
+                        Needs.TO_SUBSCRIBE,
+                        NotifyClientTerminationRequest.newBuilder()
+                                .setGroup(GROUP)
+                                .build()));
+        rows.put(
+                messaging + "Telemetry",
+                new Row(
+                        Needs.TO_SUBSCRIBE,
+                        TelemetryCommand.newBuilder()
+                                .setSettings(Settings.newBuilder()
+                                        .setClientType(ClientType.PUSH_CONSUMER)
+                                        .setSubscription(Subscription.newBuilder()
+                                                .setGroup(GROUP)
+                                                .addSubscriptions(SubscriptionEntry.newBuilder()
+                                                        .setTopic(TOPIC)
+                                                        .setExpression(FilterExpression.newBuilder()
+                                                                .setExpression("*")))))
+                                .build()));
+        rows.put(
+                "argosy.v1.Bulk/Produce",
+                new Row(
+                        Needs.TO_PUBLISH,
+                        ProduceRequest.newBuilder()
+                                .setTopic(TOPIC.getName())
+                                .addBatches(batch(0, 1))
+                                .build()));
+        rows.put(
+                "argosy.v1.Bulk/Fetch",
+                new Row(
+                        Needs.TO_SUBSCRIBE,
+                        FetchRequest.newBuilder().setTopic(TOPIC.getName()).build()));
+        rows.put(
+                "argosy.v1.Cluster/DescribeCluster",
+                new Row(Needs.NOTHING, DescribeClusterRequest.getDefaultInstance()));
+        return rows;
+    }
+
+    /**
+     * Calls of operators, on the port for clients. Those that are let in find nothing to do, or lack something else, so
+     * that all callers find the same cluster.
+     */
+    private Map<String, Row> operatorRows() throws Exception {
+        Map<String, Row> rows = new HashMap<>();
+        String topic = TOPIC.getName();
+        String group = GROUP.getName();
+        String handle = new RecallHandle(
+                        "g1",
+                        cluster.admin(1)
+                                .describeTopic(DescribeTopicRequest.newBuilder()
+                                        .setName(topic)
+                                        .build())
+                                .getTopic()
+                                .getTopicId(),
+                        1,
+                        1,
+                        "id")
+                .encode();
+        operator(
+                rows,
+                "CreateTopic",
+                Needs.TO_MANAGE,
+                CreateTopicRequest.newBuilder().setName(topic));
+        // A time that no topic can have.
+        operator(
+                rows,
+                "AlterTopic",
+                Needs.TO_MANAGE,
+                AlterTopicRequest.newBuilder().setName(topic).setRetentionMillis(1));
+        operator(
+                rows, "ListTopics", Needs.A_USER, ListTopicsRequest.newBuilder().setFigures(true));
+        operator(
+                rows,
+                "DescribeTopic",
+                Needs.TO_DESCRIBE,
+                DescribeTopicRequest.newBuilder().setName(topic));
+        operator(
+                rows, "ListGroups", Needs.A_USER, ListGroupsRequest.newBuilder().setFigures(true));
+        operator(
+                rows,
+                "DescribeGroup",
+                Needs.TO_DESCRIBE,
+                DescribeGroupRequest.newBuilder().setName(group));
+        operator(
+                rows,
+                "ListClients",
+                Needs.TO_DESCRIBE,
+                ListClientsRequest.newBuilder().setGroup(group));
+        operator(
+                rows,
+                "FindMessages",
+                Needs.TO_DESCRIBE,
+                FindMessagesRequest.newBuilder().setTopic(topic));
+        operator(
+                rows,
+                "ExplainMessage",
+                Needs.TO_DESCRIBE,
+                ExplainMessageRequest.newBuilder().setGroup(group));
+        operator(rows, "ListDeleted", Needs.A_USER, Empty.newBuilder());
+        operator(
+                rows,
+                "UndeleteTopic",
+                Needs.TO_MANAGE,
+                UndeleteRequest.newBuilder().setName(topic));
+        operator(
+                rows,
+                "UndeleteGroup",
+                Needs.TO_MANAGE,
+                UndeleteRequest.newBuilder().setName(group));
+        operator(
+                rows,
+                "PurgeTopic",
+                Needs.TO_MANAGE,
+                PurgeTopicRequest.newBuilder().setName(topic));
+        operator(
+                rows,
+                "DeleteGroup",
+                Needs.TO_MANAGE,
+                DeleteGroupRequest.newBuilder().setName(group));
+        operator(
+                rows,
+                "ConfigureGroup",
+                Needs.TO_MANAGE,
+                ConfigureGroupRequest.newBuilder().setName(group));
+        operator(
+                rows,
+                "ForgetTopic",
+                Needs.TO_MANAGE,
+                ForgetTopicRequest.newBuilder().setGroup(group));
+        operator(
+                rows,
+                "DropFilter",
+                Needs.TO_MANAGE,
+                DropFilterRequest.newBuilder().setGroup(group));
+        operator(
+                rows,
+                "SeekGroup",
+                Needs.TO_MANAGE,
+                SeekGroupRequest.newBuilder().setGroup(group).setTopic(topic));
+        operator(rows, "Redrive", Needs.TO_MANAGE, RedriveRequest.newBuilder().setGroup(group));
+        operator(
+                rows,
+                "RedriveToGroup",
+                Needs.TO_MANAGE,
+                RedriveRequest.newBuilder().setGroup(group));
+        operator(
+                rows,
+                "ListDeadLetters",
+                Needs.TO_DESCRIBE,
+                ListDeadLettersRequest.newBuilder().setGroup(group));
+        operator(
+                rows,
+                "BuryMessage",
+                Needs.TO_MANAGE_AND_SUBSCRIBE,
+                BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic));
+        operator(
+                rows,
+                "ListTimers",
+                Needs.TO_DESCRIBE,
+                ListTimersRequest.newBuilder().setTopic(topic));
+        operator(rows, "CountTimers", Needs.TO_DESCRIBE, CountTimersRequest.newBuilder());
+        operator(
+                rows,
+                "RecallTimer",
+                Needs.TO_MANAGE,
+                RecallTimerRequest.newBuilder().setRecallHandle(handle));
+        operator(rows, "ListTransactions", Needs.A_USER, ListTransactionsRequest.newBuilder());
+        operator(
+                rows,
+                "FinishTransaction",
+                Needs.TO_MANAGE,
+                FinishTransactionRequest.newBuilder().setTransactionId(handle));
+        operator(
+                rows,
+                "SpreadTopic",
+                Needs.TO_MANAGE,
+                SpreadTopicRequest.newBuilder().setName(topic));
+        operator(rows, "DescribeReplica", Needs.TO_DESCRIBE, DescribeReplicaRequest.newBuilder());
+        operator(rows, "DescribeCaller", Needs.A_USER, DescribeCallerRequest.newBuilder());
+        operator(rows, "DescribeSettings", Needs.TO_BE_SUPERUSER, DescribeSettingsRequest.newBuilder());
+        operator(rows, "ReplaceSettings", Needs.TO_BE_SUPERUSER, ReplaceSettingsRequest.newBuilder());
+        operator(rows, "ListMissingRights", Needs.TO_BE_SUPERUSER, ListMissingRightsRequest.newBuilder());
+        operator(rows, "ChangeStage", Needs.TO_BE_SUPERUSER, ChangeStageRequest.newBuilder());
+        operator(rows, "ChangeBackup", Needs.TO_BE_SUPERUSER, Empty.newBuilder());
+        operator(rows, "DescribeLeft", Needs.TO_BE_SUPERUSER, DescribeLeftRequest.newBuilder());
+        operator(rows, "Diagnostics", Needs.TO_BE_SUPERUSER, Empty.newBuilder());
+        operator(rows, "SealSecret", Needs.TO_BE_SUPERUSER, SealSecretRequest.newBuilder());
+        operator(rows, "ListChanges", Needs.TO_BE_SUPERUSER, ListChangesRequest.newBuilder());
+        for (String ofReplicas : List.of(
+                "NoteChange",
+                "ListChangedSettings",
+                "Bootstrap",
+                "ChangeMembership",
+                "TransferLeadership",
+                "ReportStop",
+                "ProbeBackupStore",
+                "Scrub",
+                "Drain",
+                "SetLogLevel",
+                "Reload",
+                "RaiseFeatures",
+                "HoldFeatures")) {
+            operator(rows, ofReplicas, Needs.THE_CLUSTER_SECRET, Empty.newBuilder());
+        }
+        operator(
+                rows,
+                "DeleteTopic",
+                Needs.TO_MANAGE,
+                DeleteTopicRequest.newBuilder().setName(topic));
+        return rows;
+    }
+
+    private static void operator(Map<String, Row> rows, String method, Needs needs, Message.Builder request) {
+        rows.put("argosy.v1.Admin/" + method, new Row(needs, request.build()));
+    }
+
+    /** @param producer 0 for none: the number of one belongs to its user */
+    static ByteString batch(long producer, long sequence) {
+        CompactBatchBuilder batch = new CompactBatchBuilder(new byte[100], "host");
+        batch.add(ByteBuffer.wrap(new byte[1]));
+        return ByteString.copyFrom(batch.seal(new CompactBatchBuilder.HeaderFields(0, producer, sequence, 1, 1, 1))
+                .toByteBuffer());
+    }
+
+    /** Of all services that there are. */
+    static List<ServiceDescriptor> services() throws Exception {
+        Path protos = Path.of(AdminGrpc.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI());
+        if (Files.isDirectory(protos)) {
+            return servicesBelow(protos);
+        }
+        try (FileSystem jar = FileSystems.newFileSystem(protos)) {
+            return servicesBelow(jar.getPath("/"));
+        }
+    }
+
+    private static List<ServiceDescriptor> servicesBelow(Path root) throws Exception {
+        List<ServiceDescriptor> services = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.filter(each -> each.toString().endsWith("Grpc.class"))
+                    .sorted()
+                    .toList()) {
+                String name =
+                        root.relativize(file).toString().replace(".class", "").replace('/', '.');
+                services.add((ServiceDescriptor)
+                        Class.forName(name).getMethod("getServiceDescriptor").invoke(null));
+            }
+        }
+        return services;
+    }
+
+    @Test
+    void eachCallerGetsWhatWasGrantedToItAndNoMore() throws Exception {
+        Map<String, Row> rows = rows();
+        int leader = cluster.awaitLeader();
+        List<ManagedChannel> brokers = List.of(
+                channel(cluster.broker(leader).clientAddress()),
+                channel(cluster.broker(leader % 3 + 1).clientAddress()));
+        Set<String> seen = new TreeSet<>();
+        List<String> wrong = new ArrayList<>();
+        for (ServiceDescriptor service : services()) {
+            for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                String name = method.getFullMethodName();
+                Row row = rows.get(name);
+                seen.add(name);
+                if (row == null) {
+                    wrong.addAll(onGuardedPorts(service, method));
+                    continue;
+                }
+                // Batches are judged where they are stored; other replicas only name the leader.
+                for (ManagedChannel broker : name.endsWith("/Produce") ? brokers.subList(0, 1) : brokers) {
+                    for (Who who : Who.values()) {
+                        String answer = answer(broker, method, row.request, headers(who));
+                        String expected = row.needs == Needs.NOTHING || who.has.contains(row.needs)
+                                ? "LET IN"
+                                : who.isUser() ? Code.FORBIDDEN.name() : Code.UNAUTHORIZED.name();
+                        if (!answer.equals(expected)) {
+                            wrong.add(name + " " + who + ": " + answer + " instead of " + expected);
+                        }
+                    }
+                }
+            }
+        }
+        assertThat(wrong).isEmpty();
+        assertThat(seen).containsAll(rows.keySet());
+        for (Who who : List.of(Who.STRANGER, Who.WITHOUT_RIGHTS)) {
+            expectRouteBackForPython(brokers.get(1), who);
+            expectRouteBackForPython(channel(cluster.namesrv().clientAddress()), who);
+        }
+    }
+
+    /**
+     * Its application would hear only that there is no route. This one tells nothing of the topic, and the call there
+     * says why.
+     */
+    private static void expectRouteBackForPython(ManagedChannel server, Who who) {
+        Metadata headers = headers(who);
+        headers.put(key("x-mq-language"), "PYTHON");
+        Endpoints asked = Endpoints.newBuilder()
+                .addAddresses(Address.newBuilder().setHost("asked").setPort(1))
+                .build();
+
+        QueryRouteResponse route = MessagingServiceGrpc.newBlockingStub(server)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .queryRoute(QueryRouteRequest.newBuilder()
+                        .setTopic(TOPIC)
+                        .setEndpoints(asked)
+                        .build());
+
+        assertThat(route.getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(route.getMessageQueuesList())
+                .extracting(queue -> queue.getBroker().getEndpoints())
+                .containsExactly(asked);
+    }
+
+    /** Also of a replica that does not lead, and in every mode of access control. */
+    @Test
+    void operatorsDoWhatTheirUserMayOnThePortForClients() throws Exception {
+        Map<String, Row> rows = operatorRows();
+        int leader = cluster.awaitLeader();
+        List<ManagedChannel> brokers = List.of(
+                channel(cluster.broker(leader % 3 + 1).clientAddress()),
+                channel(cluster.broker(leader).clientAddress()));
+        List<String> wrong = new ArrayList<>();
+        for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
+            String name = method.getFullMethodName();
+            Row row = rows.get(name);
+            if (row == null) {
+                wrong.add("no row for " + name);
+                continue;
+            }
+            for (ManagedChannel broker : brokers) {
+                for (Who who : Who.values()) {
+                    // The topic is needed until all others were asked.
+                    if (name.endsWith("/DeleteTopic") && who.has.contains(row.needs)) {
+                        continue;
+                    }
+                    String answer = answer(broker, method, row.request, headers(who));
+                    String expected = who.has.contains(row.needs)
+                            ? "LET IN"
+                            : who.isUser() ? "PERMISSION_DENIED" : "UNAUTHENTICATED";
+                    if (!answer.equals(expected)) {
+                        wrong.add(name + " " + who + ": " + answer + " instead of " + expected);
+                    }
+                }
+            }
+        }
+        assertThat(wrong).isEmpty();
+        // At each of the two replicas; the topic is still there.
+        long managed = rows.values().stream()
+                        .filter(row -> row.needs == Needs.TO_MANAGE)
+                        .count()
+                - 1;
+        await().untilAsserted(() -> assertThat(changesOf(Who.MANAGER))
+                .hasSize((int) (2 * managed))
+                .allMatch(change -> change.hasOutcome()
+                        && !change.getNote().getBy().getAddress().isEmpty()));
+        assertThat(changesOf(Who.WATCHER)).isEmpty();
+        await().untilAsserted(() -> assertThat(notes(NoteKind.NOTE_KIND_REFUSED))
+                .contains("WATCHER create topic topic:orders", "MANAGER list changes "));
+        await().untilAsserted(() -> assertThat(notes(NoteKind.NOTE_KIND_LOGIN)).contains(" log in user:SUPERUSER"));
+    }
+
+    private List<String> notes(NoteKind kind) throws Exception {
+        return cluster
+                .admin(1)
+                .listChanges(ListChangesRequest.newBuilder().addKinds(kind).build())
+                .getChangesList()
+                .stream()
+                .map(NotedChange::getNote)
+                .map(note -> note.getBy().getUser() + " " + note.getAction() + " " + note.getResource())
+                .toList();
+    }
+
+    private List<NotedChange> changesOf(Who who) throws Exception {
+        return cluster.admin(1).listChanges(ListChangesRequest.getDefaultInstance()).getChangesList().stream()
+                .filter(change -> change.getNote().getBy().getUser().equals(who.name()))
+                .toList();
+    }
+
+    /** Through the name server, over TLS, before and after the leader stops. */
+    @Test
+    void officialClientsSignAndNeedNoChange() throws Exception {
+        OfficialOrders writer = new OfficialOrders(cluster.endpoints(), Who.WRITER.name(), SECRET);
+        OfficialOrders reader = new OfficialOrders(cluster.endpoints(), Who.READER.name(), SECRET);
+        try (Producer producer = writer.producer()) {
+            writer.send(producer, 0, 10);
+            cluster.stopBroker(cluster.awaitLeader());
+            // The producer still has the route of before. BrokerRestartTest sends without this wait.
+            cluster.awaitLeader();
+            writer.send(producer, 10, 20);
+        }
+
+        assertThat(reader.receive(20)).hasSize(20).doesNotHaveDuplicates();
+        // As docs/reference/errors.md says.
+        assertThatThrownBy(() -> new OfficialOrders(cluster.endpoints()).producer())
+                .hasStackTraceContaining("UNAUTHORIZED: this client needs a valid access key: it sends no access key");
+        assertThatThrownBy(() -> new OfficialOrders(cluster.endpoints(), Who.WRITER.name(), "wrong").producer())
+                .hasStackTraceContaining("there is no user 'WRITER' with this secret");
+        assertThatThrownBy(() -> new OfficialOrders(cluster.endpoints(), Who.WITHOUT_RIGHTS.name(), SECRET).producer())
+                .hasStackTraceContaining(
+                        "FORBIDDEN: user 'WITHOUT_RIGHTS' has no permission on topic:orders; an operator grants"
+                                + " it with 'argosy acl grant WITHOUT_RIGHTS publish topic:orders' to send");
+        assertThatThrownBy(() -> reader.pushConsumer("foreign"))
+                .hasStackTraceContaining("FORBIDDEN: user 'READER' lacks the permission to subscribe group:foreign");
+        try (Producer producer = reader.producer()) {
+            assertThatThrownBy(() -> reader.send(producer, 0, 1))
+                    .hasMessageContaining("FORBIDDEN: user 'READER' lacks the permission to publish topic:orders");
+        }
+    }
+
+    /** Starts a replica that waits for a backup, and returns its admin address. */
+    private HostPort startStandby() {
+        ReplicaAddresses addresses = LocalCluster.freeAddresses();
+        Path directory = folder.resolve("standby-" + standbys.size());
+        BrokerConfig config = BrokerConfig.local(
+                1,
+                new TreeMap<>(Map.of(1, addresses)),
+                new HostPort("127.0.0.1", 0),
+                directory,
+                cluster.secretFile,
+                List.of());
+        standbys.add(
+                ReplicaRestore.start(config, new RestoreConfig("file:" + folder, Optional.empty(), Optional.empty())));
+        return addresses.admin();
+    }
+
+    /** What no client may call is behind the cluster secret, also for a superuser. */
+    private List<String> onGuardedPorts(ServiceDescriptor service, MethodDescriptor<?, ?> method) {
+        HostPort port;
+        switch (service.getName()) {
+            case "argosy.v1.Admin" -> port = cluster.config(1).listen().admin();
+            case "argosy.v1.RaftPeer", "argosy.v1.Relay", "argosy.v1.ProduceRelay" ->
+                port = cluster.config(1).listen().peer();
+            case "argosy.v1.Registration", "argosy.v1.Routes" ->
+                port = cluster.namesrv().registrationAddress();
+            case "argosy.v1.Standby" -> port = startStandby();
+            case "argosy.v1.Classic" -> {
+                // Servers call it within themselves; it is on no port.
+                String answer = answer(
+                        channel(cluster.broker(1).clientAddress()),
+                        method,
+                        Empty.getDefaultInstance(),
+                        headers(Who.SUPERUSER));
+                return answer.equals("UNIMPLEMENTED")
+                        ? List.of()
+                        : List.of(method.getFullMethodName() + " on the port for clients: " + answer);
+            }
+            case "argosy.v1.PeerAuth" -> {
+                return List.of(); // It is the proof itself.
+            }
+            default -> {
+                return List.of("no row for " + method.getFullMethodName());
+            }
+        }
+        String withAnother = answer(stranger(port), method, Empty.getDefaultInstance(), headers(Who.SUPERUSER));
+        String inPlaintext = answer(channel(port), method, Empty.getDefaultInstance(), headers(Who.SUPERUSER));
+        return withAnother.equals("UNAUTHENTICATED") && inPlaintext.equals("UNAVAILABLE")
+                ? List.of()
+                : List.of(method.getFullMethodName() + " with another cluster secret: " + withAnother
+                        + ", in plaintext: " + inPlaintext);
+    }
+
+    /** Of a server or operator of another cluster. */
+    private ManagedChannel stranger(HostPort address) {
+        ManagedChannel channel = LocalCluster.stranger(address);
+        channels.add(channel);
+        return channel;
+    }
+
+    private ManagedChannel channel(HostPort address) {
+        ManagedChannel channel = PeerEndpoints.channel(
+                        InetSocketAddress.createUnresolved(address.host(), address.port()), 1 << 20)
+                .build();
+        channels.add(channel);
+        return channel;
+    }
+
+    static Metadata headers(Who who) {
+        Metadata headers = new Metadata();
+        headers.put(key("x-mq-client-id"), "client-of-" + who);
+        headers.put(key("x-mq-language"), "JAVA");
+        if (who != Who.STRANGER) {
+            String date = DATE.format(Instant.now());
+            headers.put(key("x-mq-date-time"), date);
+            headers.put(
+                    key("authorization"),
+                    "MQv2-HMAC-SHA1 Credential=" + (who == Who.FORGER ? Who.SUPERUSER : who)
+                            + ", SignedHeaders=x-mq-date-time, Signature="
+                            + sign(who == Who.FORGER ? "guessed" : SECRET, date));
+        }
+        return headers;
+    }
+
+    private static Metadata.Key<String> key(String name) {
+        return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+    }
+
+    private static String sign(String secret, String date) {
+        try {
+            Mac mac = Mac.getInstance("HmacSHA1");
+            mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), "HmacSHA1"));
+            return HexFormat.of().formatHex(mac.doFinal(date.getBytes(StandardCharsets.UTF_8)));
+        } catch (GeneralSecurityException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** The code of a refusal for lack of a right, of the transport, or LET IN. */
+    static <Q, A> String answer(
+            ManagedChannel channel, MethodDescriptor<Q, A> method, MessageLite request, Metadata headers) {
+        CompletableFuture<String> answer = new CompletableFuture<>();
+        ClientCall<Q, A> call = channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS));
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(A message) {
+                        answer.complete(code((Message) message)
+                                .filter(code -> code == Code.UNAUTHORIZED || code == Code.FORBIDDEN)
+                                .map(Enum::name)
+                                .orElse("LET IN"));
+                    }
+
+                    @Override
+                    public void onClose(io.grpc.Status status, Metadata trailers) {
+                        answer.complete(status.getCode().name());
+                    }
+                },
+                headers);
+        call.request(1);
+        call.sendMessage(method.parseRequest(request.toByteString().newInput()));
+        if (method.getType() == MethodType.UNARY || method.getType() == MethodType.SERVER_STREAMING) {
+            call.halfClose();
+        }
+        String came = answer.join();
+        call.cancel("answered", null);
+        return came;
+    }
+
+    /** Calls have a status, streams of batches the number of a code. */
+    private static Optional<Code> code(Message answer) {
+        FieldDescriptor status = answer.getDescriptorForType().findFieldByName("status");
+        if (status != null) {
+            return answer.getField(status) instanceof Status said ? Optional.of(said.getCode()) : Optional.empty();
+        }
+        FieldDescriptor outcomes = answer.getDescriptorForType().findFieldByName("outcomes");
+        Message coded = outcomes == null ? answer : (Message) answer.getRepeatedField(outcomes, 0);
+        FieldDescriptor code = coded.getDescriptorForType().findFieldByName("code");
+        return code == null ? Optional.empty() : Optional.ofNullable(Code.forNumber((Integer) coded.getField(code)));
+    }
+}

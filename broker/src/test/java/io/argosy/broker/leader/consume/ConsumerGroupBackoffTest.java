@@ -1,0 +1,396 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.leases.FailingConsumerBackoff;
+import io.argosy.broker.leader.leases.SubscriptionDispatcher;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.ConsumerGroupSettings.AllFailPolicy;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.SendMessageRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A group in which everything fails waits, and makes no dead letters. */
+class ConsumerGroupBackoffTest extends ConsumersOfAGroup {
+
+    private static final boolean LONG = Boolean.getBoolean("argosy.long");
+
+    private final List<Program> programs = new ArrayList<>();
+    private final List<Message> got = new ArrayList<>();
+    private final Set<Integer> done = new HashSet<>();
+
+    /** Which messages the application can do, by their numbers. */
+    private IntPredicate works = number -> false;
+
+    /** A consumer that asks again at once. A push consumer refuses what fails, a simple one lets its time run out. */
+    private final class Program {
+        final String id;
+        final boolean push;
+        int pollSeconds = 20;
+        int batch = 32;
+        String tags = "*";
+        boolean broken;
+        Optional<Sink> asked = Optional.empty();
+
+        Program(String id, boolean push) {
+            this.id = id;
+            this.push = push;
+            programs.add(this);
+        }
+
+        private Sink ask() {
+            ReceiveMessageRequest.Builder request = push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g");
+            request.setBatchSize(batch).getLongPollingTimeoutBuilder().setSeconds(pollSeconds);
+            request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
+            request.getFilterExpressionBuilder().setExpression(tags);
+            Sink sink = new Sink();
+            GrpcCalls.receiveMessage(consuming)
+                    .handle(client(id, "grpc-java"), request.build().toByteString(), sink);
+            loop.settle();
+            return sink;
+        }
+
+        /** So many answers at most. */
+        void work(int answers) {
+            for (int i = 0; i < answers; i++) {
+                Sink sink = asked.orElseGet(this::ask);
+                asked = Optional.of(sink).filter(open -> !open.answered());
+                if (asked.isPresent()) {
+                    return;
+                }
+                if (sink.completed && sink.receiveCode() == Code.OK) {
+                    sink.messages().forEach(this::workOn);
+                }
+            }
+        }
+
+        private void workOn(Message message) {
+            got.add(message);
+            if (!broken && works.test(number(message))) {
+                assertThat(acknowledge(message)).isEqualTo(Code.OK);
+                done.add(number(message));
+            } else if (push) {
+                assertThat(refuse(message, 1, "grpc-node-js")).isEqualTo(Code.OK); // With the group's delays.
+            }
+        }
+    }
+
+    private static int number(Message message) {
+        return Integer.parseInt(message.getUserPropertiesOrThrow("number"));
+    }
+
+    private void run(int seconds, int answersPerSecond) {
+        for (int i = 0; i < seconds; i++) {
+            pass(1);
+            programs.forEach(program -> program.work(answersPerSecond));
+        }
+    }
+
+    private void run(int seconds) {
+        run(seconds, 4);
+    }
+
+    private void runUntil(BooleanSupplier reached, int secondsMax) {
+        for (int i = 0; i < secondsMax && !reached.getAsBoolean(); i++) {
+            run(1);
+        }
+        assertThat(reached.getAsBoolean()).as("within %d s", secondsMax).isTrue();
+    }
+
+    private Optional<FailingConsumerBackoff.BackoffStatus> waiting() {
+        return consuming.backoff("g", 1);
+    }
+
+    private void ifAllFail(AllFailPolicy what) {
+        leader.commit(new ConfigureConsumerGroup(1, "g", ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what))));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNightWithoutADatabaseCostsNoDeadLetter(boolean push) {
+        int messages = LONG ? 10_000 : 300;
+        int hours = LONG ? 8 : 2; // All attempts of a push consumer take 1 h 46 min.
+        publish(messages);
+        Program program = new Program("c", push);
+        long began = loop.millis();
+        run(60);
+
+        for (int minute = 1; minute < hours * 60; minute++) {
+            got.clear();
+            run(60);
+            assertThat(got).hasSize(6);
+        }
+        assertThat(letters()).isEmpty();
+        assertThat(waiting().orElseThrow().sinceMillis()).isBetween(began, began + 12_000);
+        assertThat(waiting().orElseThrow().rejected()).isEqualTo(push);
+
+        works = number -> true;
+        runUntil(() -> !done.isEmpty(), 10);
+        assertThat(waiting()).isEmpty();
+        program.work(Integer.MAX_VALUE);
+        assertThat(done)
+                .hasSizeGreaterThanOrEqualTo(messages - 1); // A simple consumer may still have the trial before.
+        runUntil(() -> lag() == 0, 10);
+        assertThat(letters()).isEmpty();
+    }
+
+    @Test
+    void goodMessagesAfterAHundredBadOnesAreDoneByOneSlowConsumer() {
+        publish(1_100);
+        works = number -> number >= 100;
+        new Program("c", true).batch = 1;
+
+        runUntil(() -> done.size() == 1_000, 3_600);
+    }
+
+    /** In a topic that keeps order, each message has a message group of its own. */
+    private void send(TopicType type, int from, int to) {
+        if (leader.topics.topic("orders").isEmpty()) {
+            leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
+        }
+        for (int number = from; number < to; number++) {
+            send(type, number, "paid", "of-" + number);
+        }
+        loop.settle();
+    }
+
+    private void send(TopicType type, int number, String tag, String messageGroup) {
+        Message.Builder message = Message.newBuilder()
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .putUserProperties("number", Integer.toString(number))
+                .setBody(ByteString.copyFromUtf8("body"));
+        message.getSystemPropertiesBuilder().setMessageId("M" + number).setTag(tag);
+        if (type == TopicType.FIFO) {
+            message.getSystemPropertiesBuilder()
+                    .setMessageType(MessageType.FIFO)
+                    .setMessageGroup(messageGroup);
+        }
+        SendMessageRequest request =
+                SendMessageRequest.newBuilder().addMessages(message).build();
+        assertThat(leader.send(request).getStatus().getCode()).isEqualTo(Code.OK);
+    }
+
+    /** One trial after the other would need half an hour. */
+    @ParameterizedTest
+    @CsvSource({"NORMAL,*", "NORMAL,paid", "FIFO,*", "FIFO,paid"})
+    void aLongRunOfBadMessagesIsCrossedAtTheSpeedOfTheConsumer(TopicType type, String tags) {
+        int bad = 300;
+        send(type, 0, bad);
+        Program program = new Program("c", true);
+        program.tags = tags;
+        program.batch = 1;
+        run(60, 2);
+        assertThat(waiting()).isPresent();
+
+        send(type, bad, bad + 100);
+        send(type, -1, "other", "other");
+        works = number -> number >= bad || number < 0;
+        program.batch = 8;
+
+        runUntil(() -> !done.isEmpty(), 21);
+        runUntil(() -> IntStream.range(bad, bad + 100).allMatch(done::contains), 300);
+        assertThat(got).allMatch(message -> tags.equals("*") || number(message) >= 0);
+    }
+
+    @Test
+    void goodMessagesBetweenBadOnesAreFoundWhileBadOnesGoOnComing() {
+        publish(1_000);
+        works = number -> number >= 40 && number < 100;
+        new Program("c", true).batch = 1;
+        run(40, 1);
+        assertThat(waiting()).isPresent();
+
+        runUntil(() -> !done.isEmpty(), 900);
+    }
+
+    @Test
+    void aTrialKeepsTheOrderOfAMessageGroup() {
+        send(TopicType.FIFO, 0, 5);
+        new Program("c", true);
+        run(60);
+        assertThat(waiting()).isPresent();
+
+        send(TopicType.FIFO, 5, "paid", "new");
+        send(TopicType.FIFO, 6, "paid", "new");
+        send(TopicType.FIFO, 7, "paid", "of-0");
+        run(120);
+
+        assertThat(got).map(ConsumerGroupBackoffTest::number).contains(5).doesNotContain(6, 7);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"NORMAL,*", "NORMAL,paid", "FIFO,*"})
+    void aGroupThatHoldsAllItMayTriesNewMessagesLessAndLessOften(TopicType type, String tags) {
+        LeaderMemoryBudget.Account ofOthers = memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES);
+        ofOthers.forceTake(memory.maxBytes() / 2);
+        send(type, 0, 300);
+        new Program("c", true).tags = tags;
+        run(2_400, 2);
+        assertThat(waiting()).isPresent();
+        assertThat(got.stream().map(ConsumerGroupBackoffTest::number).distinct())
+                .hasSizeBetween(SubscriptionDispatcher.IN_FLIGHT_MIN + 1, SubscriptionDispatcher.IN_FLIGHT_MIN + 200);
+
+        send(type, 300, 310);
+        works = number -> number >= 300;
+
+        runUntil(() -> !done.isEmpty(), 70);
+        ofOthers.release(memory.maxBytes() / 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void failedMessagesAreRetriedInTurnWithoutUsingUpAttempts(boolean push) {
+        publish(0, 3);
+        publish(1, 3);
+        new Program("c", push);
+        run(120);
+        got.clear();
+
+        run(600);
+
+        Set<List<Long>> different = new HashSet<>();
+        got.forEach(message ->
+                different.add(List.of((long) message.getSystemProperties().getQueueId(), (long) number(message), (long)
+                        message.getSystemProperties().getDeliveryAttempt())));
+        assertThat(got).hasSize(60);
+        assertThat(different).hasSize(6);
+        works = number -> number == 2;
+        runUntil(() -> !done.isEmpty(), 60);
+    }
+
+    @Test
+    void aBrokenConsumerDoesNotGetAllTrials() {
+        publish(6);
+        new Program("broken", true).broken = true;
+        run(100);
+        assertThat(waiting()).isPresent();
+
+        works = number -> true;
+        new Program("mended", false).pollSeconds = 3; // It always stands last in the line.
+
+        runUntil(() -> !done.isEmpty(), 11);
+    }
+
+    @Test
+    void fourBadMessagesBecomeDeadLetters() {
+        publish(4);
+        new Program("c", false);
+
+        runUntil(() -> letters().size() == 4, 17 * 11);
+
+        assertThat(waiting()).isEmpty();
+    }
+
+    @Test
+    void whileSomeSucceedTheOthersBecomeDeadLetters() {
+        publish(20);
+        new Program("c", false);
+        run(1);
+
+        for (int i = 0; i < 10; i++) {
+            run(19);
+            publish(0, 1);
+            works = number -> got.get(got.size() - 1).getSystemProperties().getQueueId() == 0;
+        }
+
+        assertThat(letters()).hasSize(20);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void groupWithItsOwnAttemptLimitBacksOffOnlyIfConfiguredTo(boolean told) {
+        attempts(3, 20);
+        if (told) {
+            ifAllFail(AllFailPolicy.WAIT);
+        }
+        publish(10);
+        new Program("c", true);
+
+        run(300);
+
+        // The third attempt, which would be the last, comes after 40 s.
+        assertThat(letters()).hasSize(told ? 0 : 10);
+    }
+
+    @Test
+    void anOperatorLetsAGroupGoOnThatWaits() {
+        publish(10);
+        new Program("c", false);
+        run(100);
+        assertThat(waiting()).isPresent();
+
+        ifAllFail(AllFailPolicy.GO_ON);
+
+        runUntil(() -> letters().size() == 10, 17 * 11);
+        assertThat(waiting()).isEmpty();
+        ifAllFail(AllFailPolicy.DEFAULT);
+        assertThat(leader.progress.settings("g").ifAllFail()).isEmpty();
+    }
+
+    /** There an operator could not switch it off. */
+    @Test
+    void belowItsFeatureLevelNoGroupWaits() {
+        groupsWait = false;
+        publish(10);
+        new Program("c", false);
+
+        runUntil(() -> letters().size() == 10, 17 * 11);
+    }
+
+    @Test
+    void theNextLeaderBeginsToCountAgainAndKeepsTheSetting() {
+        attempts(10, 10);
+        ifAllFail(AllFailPolicy.WAIT);
+        publish(10);
+        new Program("c", true);
+        run(300);
+
+        failOver();
+        assertThat(waiting()).isEmpty();
+        run(600);
+
+        assertThat(waiting()).isPresent();
+        assertThat(letters()).isEmpty();
+    }
+
+    @Test
+    void seekDoesNotEndTheBackoffAndTheConsumerIsToldTheReason() {
+        publish(10);
+        new Program("c", true);
+        run(100);
+        programs.clear();
+
+        consuming.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(1, 0L), outcome -> {});
+        pass(10);
+
+        assertThat(receive(true).messages()).hasSize(1);
+        Sink next = receive(true);
+        pass(6);
+        assertThat(next.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
+        assertThat(next.receiveText()).contains("have failed since", "one message every 10 s");
+    }
+}

@@ -1,0 +1,301 @@
+package io.argosy.broker.leader.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.broker.leader.retention.LogCapacity;
+import io.argosy.broker.leader.retention.LogRetention;
+import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.retention.UnreadDeletionMonitor;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.PublishBatch.ClientHash;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** What becomes of messages that a group has failed on when the log needs their room, or their time is over. */
+class FailedMessageExpiryTest extends ConsumersOfAGroup {
+
+    private static final int FILLER_BYTES = 1000;
+    private static final int LOG_BYTES_MAX = 100 * FILLER_BYTES;
+
+    private LogRetention retention = retention();
+
+    private LogRetention retention() {
+        return new LogRetention(
+                leader.raft,
+                leader.messageLog,
+                leader.state,
+                leader.proposals,
+                leader.reserves(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
+                new UnreadDeletionMonitor(
+                        leader.progress, leader.topics, leader.queues, leader.queues::trims, loop::nanoTime),
+                consuming::expire,
+                leader.copier(),
+                RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
+                loop);
+    }
+
+    /** Until the log is to be trimmed. */
+    private void fill() {
+        if (leader.topics.topic("filler").isEmpty()) {
+            leader.commit(new CreateTopic(loop.millis(), "filler", 1, Duration.ofDays(3)));
+        }
+        int topicId = leader.topics.topic("filler").orElseThrow().topicId();
+        while (leader.raft.status().logBytes() < LOG_BYTES_MAX * 3 / 4) {
+            leader.commit(new PublishBatch.Builder(topicId, 0, loop.millis(), ClientHash.NONE, 1, FILLER_BYTES)
+                    .add(ByteBuffer.allocate(FILLER_BYTES), 0, FILLER_BYTES, 0)
+                    .build());
+        }
+    }
+
+    private void check() {
+        retention.check();
+        loop.settle();
+    }
+
+    private List<String> letterIds() {
+        return letters().stream()
+                .map(letter -> letter.getSystemProperties().getMessageId())
+                .toList();
+    }
+
+    private long deletedBelow() {
+        return leader.queues.minOffset(1, 1);
+    }
+
+    @Test
+    void whatAGroupHasFailedOnIsALetterOnceBeforeItIsDeleted() {
+        publish(10);
+        List<Message> messages = receive(false).messages();
+        assertThat(messages).hasSize(10);
+        acknowledge(messages.get(3));
+        publish(5);
+        pass(11);
+        fill();
+
+        for (int i = 0; i < 5; i++) {
+            check();
+        }
+
+        assertThat(deletedBelow()).isEqualTo(15);
+        assertThat(letterIds())
+                .as("neither what was acknowledged nor what was never delivered")
+                .containsExactlyInAnyOrder("M0", "M1", "M2", "M4", "M5", "M6", "M7", "M8", "M9");
+        assertThat(letters())
+                .allSatisfy(letter -> assertThat(letter.getUserPropertiesMap())
+                        .containsEntry("DLQ_REASON", "expired")
+                        .containsEntry("DLQ_ATTEMPTS", "1"));
+        assertThat(leader.progress.group("g").orElseThrow().queues())
+                .singleElement()
+                .satisfies(queue -> assertThat(queue.deletedUnread()).isEqualTo(5));
+    }
+
+    @Test
+    void unacknowledgedMessagesOfAProtectedTopicAreSavedAndRedeliveredInstead() {
+        leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.LEVEL_SUPPORTED));
+        publish(10);
+        assertThat(receive(false).messages()).hasSize(10);
+        pass(11);
+        fill();
+
+        for (int i = 0; i < 5; i++) {
+            check();
+        }
+
+        assertThat(leader.queues.firstInLog(1, 1)).isEqualTo(10);
+        assertThat(deletedBelow()).isZero();
+        assertThat(letterIds()).isEmpty();
+        assertThat(receive(false).messages()).hasSize(10);
+    }
+
+    /** Consumers that are gone for good ask for nothing; their last attempts end the moment somebody looks. */
+    @Test
+    void aNewLeaderThatNobodyAskedMovesThemOnceToo() {
+        publish(10);
+        attempts(1);
+        receive(false);
+        pass(1);
+        failOver();
+        retention = retention();
+        pass(11);
+        fill();
+
+        check();
+
+        assertThat(deletedBelow()).isEqualTo(10);
+        assertThat(letterIds()).hasSize(10).doesNotHaveDuplicates();
+        assertThat(consuming.term().subscriptions()).as("forgotten again").isEmpty();
+    }
+
+    @Test
+    void theNextLeaderGoesOnWhereOneDied() {
+        publish(10);
+        receive(false);
+        pass(11);
+        fill();
+        leader.raft.hold();
+        retention.check();
+        loop.settle();
+        failOver();
+        retention = retention();
+
+        for (int i = 0; i < 5; i++) {
+            check();
+        }
+
+        assertThat(deletedBelow()).isEqualTo(10);
+        assertThat(letterIds()).hasSize(10).doesNotHaveDuplicates();
+        assertThat(consuming.term().subscriptions()).as("forgotten again").isEmpty();
+    }
+
+    @Test
+    void whoStillWorksOnAMessageMayAcknowledgeItAfterwards() {
+        publish(1);
+        Message message = receive(false).messages().get(0);
+        pass(1);
+        fill();
+        check();
+
+        assertThat(letterIds()).containsExactly("M0");
+        assertThat(acknowledge(message)).isEqualTo(Code.OK);
+        assertThat(letterIds()).containsExactly("M0");
+    }
+
+    @Test
+    void aMessageWhoseTimeWasExtendedOnItsWayIsALetterAllTheSame() {
+        publish(1);
+        Message message = receive(false).messages().get(0);
+        pass(1);
+        fill();
+        leader.raft.hold();
+        retention.check();
+        loop.settle();
+        change(message, 20, "grpc-java");
+        leader.raft.release();
+        loop.settle();
+        pass(60);
+
+        assertThat(letterIds()).containsExactly("M0");
+        assertThat(receive(false).answered()).isFalse();
+    }
+
+    @Test
+    void aTrimDoesNotWaitForEver() {
+        publish(3);
+        receive(false);
+        pass(11);
+        fill();
+        leader.raft.hold();
+        check();
+        pass(9);
+        int entries = leader.raft.entries().size();
+        pass(2);
+        leader.raft.release();
+        loop.settle();
+
+        assertThat(leader.raft.entries()).hasSizeGreaterThan(entries);
+        assertThat(deletedBelow()).isEqualTo(3);
+    }
+
+    @Test
+    void whereTopicsKeepMessagesForLessThanTheLogTheirTimeCountsToo() {
+        leader.commit(new CreateTopic(loop.millis(), "orders", 2, Duration.ofHours(1)));
+        leader.commit(new CreateTopic(loop.millis(), "archive", 1, Duration.ofDays(3)));
+        publish(4);
+        receive(false);
+        pass(4000);
+
+        check();
+
+        assertThat(leader.queues.trimIndex()).isZero();
+        assertThat(deletedBelow()).isEqualTo(4);
+        assertThat(letterIds()).containsExactlyInAnyOrder("M0", "M1", "M2", "M3");
+    }
+
+    @Test
+    void lettersThemselvesAreDeleted() {
+        attempts(1);
+        publish(1);
+        receive(false);
+        pass(11);
+        assertThat(letters()).hasSize(1);
+        Sink sink = new Sink();
+        var request = ConsumingFixture.receive("readers");
+        request.getMessageQueueBuilder().getTopicBuilder().setName(LETTERS);
+        GrpcCalls.receiveMessage(consuming)
+                .handle(client("grpc-java"), request.build().toByteString(), sink);
+        loop.settle();
+        assertThat(sink.messages()).hasSize(1);
+        pass(1);
+        fill();
+
+        for (int i = 0; i < 5; i++) {
+            check();
+        }
+
+        assertThat(letters()).isEmpty();
+        assertThat(leader.topics.topic("%DLQ%readers")).isEmpty();
+    }
+
+    @Test
+    void aPauseSavesNoMessageFromDeletion() {
+        publish(2);
+        receive(false);
+        pass(11);
+        leader.commit(new ConfigureConsumerGroup(
+                1,
+                "g",
+                new ConsumerGroupSettings(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(new ConsumerGroupSettings.Pause(loop.millis() + 3_600_000, "a bad release")))));
+        fill();
+
+        check();
+
+        assertThat(letterIds()).containsExactlyInAnyOrder("M0", "M1");
+    }
+
+    @Test
+    void aLogThatRefusesMessagesTakesNoLettersEither() {
+        publish(2);
+        receive(false);
+        pass(11);
+        fill();
+        int topicId = leader.topics.topic("filler").orElseThrow().topicId();
+        int bytes = LOG_BYTES_MAX / 5;
+        leader.commit(new PublishBatch.Builder(topicId, 0, loop.millis(), ClientHash.NONE, 1, bytes)
+                .add(ByteBuffer.allocate(bytes), 0, bytes, 0)
+                .build());
+
+        check();
+
+        assertThat(deletedBelow()).isEqualTo(2);
+        assertThat(letters()).isEmpty();
+    }
+
+    @Test
+    void untilAllReplicasKnowLettersNothingIsMoved() {
+        ends = false;
+        publish(2);
+        receive(false);
+        pass(11);
+        fill();
+
+        check();
+
+        assertThat(deletedBelow()).isEqualTo(2);
+        assertThat(letters()).isEmpty();
+    }
+}

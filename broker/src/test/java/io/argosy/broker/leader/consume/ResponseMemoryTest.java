@@ -1,0 +1,143 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Duration;
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.PullMessageResponse;
+import org.junit.jupiter.api.Test;
+
+/** Receives and pulls beside clients that don't read what they got. */
+final class ResponseMemoryTest {
+
+    private static final int LONG_BYTES = 1 << 20;
+    private static final ByteString LONG = ByteString.copyFrom(new byte[LONG_BYTES]);
+
+    private final ConsumingFixture f = new ConsumingFixture();
+
+    /** Leaves so much of the memory. */
+    private void leave(long bytes) {
+        f.answerBytes.forceTake(f.answerBytes.max() - f.answerBytes.taken() - bytes);
+    }
+
+    @Test
+    void memoryIsFreeAgainOnceTheAnswerIsOnItsWay() {
+        f.publish(0, 40, LONG);
+
+        assertThat(f.call("c", receive("g")).messages()).isNotEmpty();
+        assertThat(f.pull(0, 0).pullStatus().getCode()).isEqualTo(Code.OK);
+        f.call("c", receive("other").setBatchSize(1));
+        f.call("nothing", receive("g").setBatchSize(1).setLongPollingTimeout(Duration.getDefaultInstance()));
+
+        assertThat(f.answerBytes.taken()).isZero();
+    }
+
+    @Test
+    void theLessMemoryThereIsTheFewerMessagesComeAtOnce() {
+        f.publish(0, 32, LONG);
+        int withAll = f.call("c", receive("g1")).messages().size();
+
+        leave(f.answerBytes.max() / 2);
+
+        assertThat(f.call("c", receive("g2")).messages())
+                .hasSizeLessThan(withAll)
+                .isNotEmpty();
+    }
+
+    @Test
+    void receiveThatFindsNoRoomGetsItsMessageWhenOthersHaveRead() {
+        f.publish(0, 1, LONG);
+        leave(LONG_BYTES);
+
+        Sink waiting = f.call("c1", receive("g"));
+        f.pass(1_000);
+        assertThat(waiting.answered()).isFalse();
+
+        f.answerBytes.release(f.answerBytes.max() / 2);
+        f.loop.settle();
+
+        assertThat(waiting.ids()).containsExactly("M0-0");
+        assertThat(waiting.attempt(0)).isEqualTo(1);
+    }
+
+    @Test
+    void receiveWithoutMemoryDuringItsPollIsToldToRetryAndLeasesNothing() {
+        f.publish(0, 1, LONG);
+        leave(LONG_BYTES);
+        Sink waiting = f.call("c1", receive("g"));
+
+        f.pass(5_000);
+        assertThat(waiting.receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+
+        f.answerBytes.release(f.answerBytes.taken());
+        Sink next = f.call("c2", receive("g"));
+        assertThat(next.ids()).containsExactly("M0-0");
+        assertThat(next.attempt(0)).isEqualTo(1);
+    }
+
+    @Test
+    void smallMessagesPassWhereLargeOnesFindNoRoom() {
+        f.publish(0, 1, LONG);
+        f.publish(1, 1);
+        leave(f.answerBytes.max() / 8);
+
+        Sink large = f.call("c1", receive("g1").setBatchSize(1));
+        Sink small = f.pull(0, 1);
+
+        assertThat(large.answered()).isFalse();
+        assertThat(small.pullStatus().getCode()).isEqualTo(Code.OK);
+    }
+
+    @Test
+    void clientThatLeavesWhileItWaitsForMemoryTakesNone() {
+        f.publish(0, 1, LONG);
+        leave(LONG_BYTES);
+        Sink waiting = f.call("c1", receive("g"));
+        waiting.cancel();
+        f.loop.settle();
+
+        f.answerBytes.release(f.answerBytes.taken());
+        f.loop.settle();
+
+        assertThat(f.answerBytes.taken()).isZero();
+        assertThat(f.call("c2", receive("g")).ids()).containsExactly("M0-0");
+    }
+
+    @Test
+    void leaderThatIsDeposedSendsThoseThatWaitForMemoryOn() {
+        f.publish(0, 1, LONG);
+        leave(LONG_BYTES);
+        Sink waiting = f.call("c1", receive("g"));
+
+        f.changeLeader();
+        f.answerBytes.release(f.answerBytes.taken());
+        f.loop.settle();
+
+        assertThat(waiting.notLeader).isTrue();
+        assertThat(f.answerBytes.taken()).isZero();
+    }
+
+    @Test
+    void pullWaitsForMemoryToo() {
+        f.publish(0, 1, LONG);
+        leave(LONG_BYTES);
+        Sink waiting = f.pull(0, 0);
+        Sink late = f.pull(0, 0);
+        assertThat(waiting.answered()).isFalse();
+
+        f.answerBytes.release(f.answerBytes.max() / 2);
+        f.loop.settle();
+
+        assertThat(waiting.pullResponses())
+                .filteredOn(PullMessageResponse::hasMessage)
+                .hasSize(1);
+        assertThat(late.pullStatus().getCode()).isEqualTo(Code.OK);
+        leave(LONG_BYTES);
+        Sink tooLate = f.pull(0, 0);
+        f.pass(5_000);
+        assertThat(tooLate.pullStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+    }
+}

@@ -1,0 +1,37 @@
+package io.argosy.broker.leader.consume;
+
+import static io.argosy.broker.leader.consume.ConsumingFixture.push;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
+import io.argosy.proto.v2.Code;
+import org.junit.jupiter.api.Test;
+
+/** A consumer that waits for messages gets none after its right was taken away. */
+class RevokedPermissionsTest {
+
+    private final ConsumingFixture f = new ConsumingFixture();
+
+    @Test
+    void whoWaitsIsRefusedAndTheMessageStaysForOthers() {
+        Sink waits = f.call("c1", push("g"));
+        f.rightsAreGone = true;
+        f.publish(0, 1);
+
+        assertThat(waits.receiveCode()).isEqualTo(Code.FORBIDDEN);
+        f.rightsAreGone = false;
+        Sink other = f.call("c2", push("g"));
+        assertThat(other.ids()).hasSize(1);
+        assertThat(other.attempt(0)).isEqualTo(1);
+    }
+
+    @Test
+    void soDoesAPull() {
+        Sink waits = f.pull(0, 0);
+        assertThat(waits.answered()).isFalse();
+        f.rightsAreGone = true;
+        f.publish(0, 1);
+
+        assertThat(waits.pullStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+    }
+}

@@ -1,0 +1,256 @@
+package io.argosy.broker.leader.quota;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.leader.core.ManualTimers;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse;
+import io.argosy.broker.protocol.rocketmq.ResponseSink;
+import io.argosy.broker.protocol.rocketmq.RpcQuotaThrottler;
+import io.argosy.proto.v1.AccessMode;
+import io.argosy.proto.v1.ClusterSettings;
+import io.argosy.proto.v1.User;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.access.Quota;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class QuotaThrottlingTest {
+
+    private static final ByteString ONE_MESSAGE = SendMessageRequest.newBuilder()
+            .addMessages(Message.getDefaultInstance())
+            .build()
+            .toByteString();
+
+    private final ManualTimers timers = new ManualTimers();
+    private final List<String> events = new ArrayList<>();
+    private final UserQuotaRegistry quotas = new UserQuotaRegistry(
+            (user, quota) -> new QuotaMeter.Counts(
+                    () -> events.add(user + " slowed by " + quota.label()),
+                    () -> events.add(user + " refused by " + quota.label())),
+            timers::nanoTime);
+    private final Map<String, LeaderOnlyRpcMethod> calls = RpcQuotaThrottler.of(
+            Map.of(
+                    "SendMessage",
+                    new LeaderOnlyRpcMethod(
+                            (context, request, sink) -> sink.complete(), MessageFlow.IN, NoLeaderResponse.SEND_AGAIN),
+                    "ReceiveMessage",
+                    new LeaderOnlyRpcMethod(
+                            (context, request, sink) -> {
+                                for (int i = 0; i < 10; i++) {
+                                    sink.next(ReceiveMessageResponse.newBuilder()
+                                            .setMessage(Message.getDefaultInstance())
+                                            .build()
+                                            .toByteString());
+                                }
+                                sink.complete();
+                            },
+                            MessageFlow.OUT,
+                            NoLeaderResponse.NO_MESSAGE)),
+            quotas,
+            timers,
+            50L * ONE_MESSAGE.size());
+
+    @BeforeEach
+    void someUsersHaveQuotas() {
+        learn(AccessMode.ACCESS_MODE_ON);
+    }
+
+    private void learn(AccessMode access) {
+        quotas.learn(ClusterSettings.newBuilder()
+                .setAccess(access)
+                .addUsers(User.newBuilder().setName("shop").setMessagesIn(10).setMessagesOut(10))
+                .addUsers(User.newBuilder().setName("large").setBytesIn(10))
+                .addUsers(User.newBuilder().setName("free"))
+                .build());
+    }
+
+    private static final class Answer implements ResponseSink {
+        private String text = "waits";
+        private int messages;
+
+        @Override
+        public void next(ByteString response) {
+            messages++;
+        }
+
+        @Override
+        public void complete() {
+            text = text.equals("waits") ? "done" : text;
+        }
+
+        @Override
+        public List<ByteString> errorResponses(Status status) {
+            text = status.getMessage();
+            return List.of();
+        }
+
+        @Override
+        public void notLeader() {
+            throw new AssertionError("it leads");
+        }
+
+        @Override
+        public boolean cancelled() {
+            return false;
+        }
+
+        @Override
+        public void onCancel(Runnable action) {}
+    }
+
+    private Answer call(String method, String user) {
+        Answer answer = new Answer();
+        CallContext context = new CallContext(
+                "client",
+                new AuthenticationResult(user, ""),
+                "",
+                "JAVA",
+                "5",
+                "",
+                "",
+                timers.nanoTime() + Duration.ofSeconds(10).toNanos(),
+                0);
+        Objects.requireNonNull(calls.get(method)).handler().handle(context, ONE_MESSAGE, answer);
+        return answer;
+    }
+
+    @Test
+    void aProgramThatSendsOneAfterTheOtherIsSlowedAndSeesNoError() {
+        // What was not used in the last second may still be.
+        for (int i = 0; i < 10; i++) {
+            assertThat(call("SendMessage", "shop").text).isEqualTo("done");
+        }
+        assertThat(call("SendMessage", "shop").text).isEqualTo("done");
+        assertThat(events).isEmpty();
+
+        for (int i = 0; i < 5; i++) {
+            Answer next = call("SendMessage", "shop");
+            assertThat(next.text).isEqualTo("waits");
+            timers.advance(Duration.ofMillis(99));
+            assertThat(next.text).isEqualTo("waits");
+            timers.advance(Duration.ofMillis(1));
+            assertThat(next.text).isEqualTo("done");
+        }
+        assertThat(events).hasSize(5).containsOnly("shop slowed by messages-in");
+    }
+
+    /** The clients for Python and Rust repeat no send that was refused. */
+    @Test
+    void aSendWaitsAsLongAsItsClientDoes() {
+        List<Answer> answers = new ArrayList<>();
+        for (int i = 0; i < 45; i++) {
+            answers.add(call("SendMessage", "shop"));
+        }
+        assertThat(answers).noneMatch(answer -> answer.text.startsWith("TOO_MANY_REQUESTS"));
+
+        timers.advance(Duration.ofSeconds(4));
+
+        assertThat(answers).allMatch(answer -> answer.text.equals("done"));
+    }
+
+    @Test
+    void requestThatWouldBeThrottledTooLongIsRejected() {
+        quotas.learn(ClusterSettings.newBuilder()
+                .setAccess(AccessMode.ACCESS_MODE_ON)
+                .addUsers(User.newBuilder().setName("slow").setMessagesIn(1))
+                .build());
+        List<Answer> answers = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            answers.add(call("SendMessage", "slow"));
+        }
+
+        assertThat(answers.get(10).text).isEqualTo("waits");
+        assertThat(answers.get(11).text).startsWith("TOO_MANY_REQUESTS");
+    }
+
+    @Test
+    void requestThatCannotBeQueuedIsRejectedWithItsQuotaAndOthersAreUnaffected() {
+        List<Answer> answers = new ArrayList<>();
+        for (int i = 0; i < 72; i++) {
+            answers.add(call("SendMessage", "shop"));
+        }
+
+        assertThat(answers.get(71).text)
+                .startsWith("TOO_MANY_REQUESTS: user 'shop'")
+                .contains("messages-in: 10 a second", "argosy user alter shop --messages-in N");
+        assertThat(events).contains("shop refused by messages-in");
+        assertThat(call("SendMessage", "free").text).isEqualTo("done");
+        assertThat(call("SendMessage", "").text).isEqualTo("done");
+        assertThat(call("SendMessage", "large").text).isEqualTo("done");
+
+        timers.advance(Duration.ofSeconds(5));
+        assertThat(answers.subList(0, 61)).allMatch(answer -> answer.text.equals("done"));
+    }
+
+    @Test
+    void aConsumerWaitsBeforeItIsRefusedSoThatItDoesNotAskAllTheTime() {
+        assertThat(call("ReceiveMessage", "shop").messages).isEqualTo(10);
+        assertThat(call("ReceiveMessage", "shop").messages).isEqualTo(10);
+        Answer first = call("ReceiveMessage", "shop");
+        Answer second = call("ReceiveMessage", "shop");
+        timers.advance(Duration.ofMillis(999));
+        assertThat(List.of(first.text, second.text)).containsOnly("waits");
+
+        timers.advance(Duration.ofMillis(1));
+        assertThat(first.messages).isEqualTo(10);
+        assertThat(second.text).isEqualTo("waits");
+
+        timers.advance(Duration.ofSeconds(1));
+        assertThat(second.messages).isEqualTo(10);
+
+        List<Answer> many =
+                Stream.generate(() -> call("ReceiveMessage", "shop")).limit(12).toList();
+        timers.advance(Duration.ofMillis(9_500));
+        assertThat(many.get(8).messages).isEqualTo(10);
+        assertThat(many.get(11).text).startsWith("TOO_MANY_REQUESTS").contains("messages-out: 10 a second");
+    }
+
+    @Test
+    void aMessageThatIsLargerThanTheQuotaPassesAndDelaysTheNext() {
+        quotas.learn(ClusterSettings.newBuilder()
+                .setAccess(AccessMode.ACCESS_MODE_ON)
+                .addUsers(User.newBuilder().setName("large").setBytesIn(1))
+                .build());
+        assertThat(ONE_MESSAGE.size()).isGreaterThan(1);
+
+        assertThat(call("SendMessage", "large").text).isEqualTo("done");
+        assertThat(call("SendMessage", "large").text).isEqualTo("waits");
+        assertThat(events).containsExactly("large slowed by " + Quota.BYTES_IN.label());
+    }
+
+    @Test
+    void quotasCountWhileAccessControlIsOn() {
+        learn(AccessMode.ACCESS_MODE_LOG);
+
+        for (int i = 0; i < 100; i++) {
+            assertThat(call("SendMessage", "shop").text).isEqualTo("done");
+        }
+        assertThat(events).isEmpty();
+    }
+
+    @Test
+    void waitingRequestsOfAUserAreBoundedButOneBatchMayAlwaysWait() {
+        UserQuota shop = quotas.of(() -> new AuthenticationResult("shop", "")).orElseThrow();
+
+        assertThat(shop.mayWait(150, 100)).isTrue();
+        assertThat(shop.mayWait(1, 100)).isFalse();
+        shop.waited(150);
+        assertThat(shop.mayWait(60, 100)).isTrue();
+        assertThat(shop.mayWait(41, 100)).isFalse();
+        assertThat(shop.mayWait(40, 100)).isTrue();
+    }
+}

@@ -1,0 +1,345 @@
+package io.argosy.broker.leader.timer;
+
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Timestamp;
+import io.argosy.broker.BatchWrites;
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.LeaderUnderTest.Answer;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.api.CallContext;
+import io.argosy.broker.api.ErrorCode;
+import io.argosy.broker.leader.core.CommandProposer.Outcome;
+import io.argosy.broker.leader.core.ResourceAuthorizer;
+import io.argosy.broker.leader.core.TopicAccessChecker;
+import io.argosy.broker.leader.publish.CompactBatches;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.ReleasePendingBatch;
+import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.pending.PendingMessage;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.proto.v1.EndTransactionsRequest;
+import io.argosy.proto.v1.EndTransactionsResponse;
+import io.argosy.proto.v1.FailedEnd;
+import io.argosy.proto.v1.TicketRun;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.EndTransactionRequest;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.batch.BytesHash;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.CompactBatchBuilder;
+import io.argosy.wire.batch.MessageIdFormatter;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Half and delayed messages that come in compact batches, and the ends of their transactions by tickets. */
+class CompactPendingMessagesTest {
+
+    private static final int TOPIC = 1;
+    private static final int QUEUE = 2;
+    private static final CallContext SHOP =
+            new CallContext("c", new AuthenticationResult("shop", ""), "", "JAVA", "5", "", "grpc-java", 0, 0);
+
+    private final InMemoryStateStore store = new InMemoryStateStore();
+    private LeaderUnderTest leader = new LeaderUnderTest(store);
+    private ResourceAuthorizer access = ALLOW_ALL;
+
+    private Outcome<Long> send(long sequence, long... dueMillis) {
+        return publish(CompactBatches.waiting(9, QUEUE, sequence, dueMillis));
+    }
+
+    private Outcome<Long> publish(byte[] batch) {
+        List<Outcome<Long>> outcomes = new ArrayList<>();
+        BatchWrites.publish(leader.publishCompact(), SHOP, "bills", batch, outcomes::add);
+        assertThat(outcomes).hasSize(1);
+        return outcomes.get(0);
+    }
+
+    /** Returns the first ticket. */
+    private long hold(long... dueMillis) {
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+        return ((Outcome.Done<Long>) send(1, dueMillis)).result();
+    }
+
+    private static TicketRun.Builder run(long first, int count, boolean commit) {
+        return TicketRun.newBuilder()
+                .setTopicId(TOPIC)
+                .setFirstTicket(first)
+                .setCount(count)
+                .setCommit(commit);
+    }
+
+    private static EndTransactionsRequest.Builder request(TicketRun.Builder... runs) {
+        EndTransactionsRequest.Builder request =
+                EndTransactionsRequest.newBuilder().setBrokerGroup("g1");
+        Arrays.stream(runs).forEach(request::addRuns);
+        return request;
+    }
+
+    private EndTransactionsResponse ask(EndTransactionsRequest.Builder request) {
+        Queue<Runnable> work = new ArrayDeque<>();
+        TransactionResolver ends =
+                new TransactionResolver("g1", leader.proposals, leader.waiting, leader.bodies, leader.clock, work::add);
+        Answer answer = new Answer();
+        LeaderRpcHandler.reading(
+                        EndTransactionsRequest.parser(),
+                        ProducerRpcMethods.endTransactions(
+                                new EndTransactionProcessor(ends, new TopicAccessChecker(leader.topics, access))))
+                .handle(SHOP, request.build().toByteString(), answer);
+        while (!work.isEmpty()) {
+            work.remove().run();
+        }
+        assertThat(answer.bytes()).hasSize(1);
+        try {
+            return EndTransactionsResponse.parseFrom(answer.bytes().get(0));
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Returns the numbers of those that fail. */
+    private List<Integer> end(EndTransactionsRequest.Builder request) {
+        EndTransactionsResponse answer = ask(request);
+        assertThat(answer.getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(answer.getResultsList()).isEmpty();
+        assertThat(answer.getFailuresList())
+                .allMatch(failed -> failed.getStatus().getCode() == Code.INVALID_TRANSACTION_ID);
+        return answer.getFailuresList().stream().map(FailedEnd::getNumber).toList();
+    }
+
+    private static Message parsed(ByteBuffer bytes) {
+        try {
+            return Message.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private List<Message> delivered() {
+        return leader.messages(TOPIC, QUEUE).stream()
+                .map(stored -> parsed(stored.bytes()))
+                .toList();
+    }
+
+    private List<String> bodies() {
+        return delivered().stream()
+                .map(message -> message.getBody().toStringUtf8())
+                .toList();
+    }
+
+    private ByteBuffer entry(long index) {
+        return leader.raft.log().cached(index).orElseThrow().payload();
+    }
+
+    private Command.Kind lastKind() {
+        return Command.kindOf(entry(leader.raft.status().lastIndex()));
+    }
+
+    private PendingMessage whole(long ticket) {
+        return leader.waiting.find(ticket).flatMap(leader.bodies::withBytes).orElseThrow();
+    }
+
+    /** Its client was told by another replica that the level has risen; that one may have stored the batch. */
+    @Test
+    void aLeaderBelowTheLevelAsksForTheBatchAgain() {
+        leader.commit(new RaiseFeatureLevel(1, Feature.BATCH_VERSION_2.level() - 1));
+
+        assertThat(send(1, 0).error()).map(BrokerError::code).contains(ErrorCode.TOO_MANY_REQUESTS);
+        assertThat(leader.waiting.totals().messages()).isZero();
+    }
+
+    @Test
+    void aBatchThatComesAgainAtTheNextLeaderHasTheSameTickets() {
+        long first = hold(0, 0, 0);
+
+        leader = new LeaderUnderTest(store.crash(), leader.raft.entries());
+
+        assertThat(send(1, 0, 0, 0)).isEqualTo(new Outcome.Done<>(first));
+        assertThat(leader.waiting.totals().messages()).isEqualTo(3);
+        assertThat(end(request(run(PendingMessage.ticket(leader.raft.status().lastIndex(), 0), 3, true))))
+                .as("the entry of the repetition")
+                .containsExactly(0, 1, 2);
+        assertThat(delivered()).isEmpty();
+    }
+
+    @Test
+    void aBatchThatIsCommittedWholeIsReleasedAsItIsAndOnce() {
+        long first = hold(0, 0, 0);
+
+        assertThat(end(request(run(first, 3, true)))).isEmpty();
+        assertThat(lastKind()).isEqualTo(Command.Kind.RELEASE_COMPACT);
+        long released = leader.raft.status().lastIndex();
+        assertThat(end(request(run(first, 3, true)))).isEmpty();
+        assertThat(end(request(run(first, 3, false)))).containsExactly(0, 1, 2);
+        assertThat(leader.raft.status().lastIndex()).isEqualTo(released);
+        assertThat(leader.commit(ReleasePendingBatch.decode(entry(released)), Integer.class))
+                .as("by a leader that had not seen it")
+                .isZero();
+
+        assertThat(delivered())
+                .extracting(
+                        message -> message.getBody().toStringUtf8(),
+                        message -> message.getSystemProperties().getMessageId(),
+                        message -> message.getSystemProperties().getMessageType())
+                .containsExactly(
+                        tuple("m0", MessageIdFormatter.text(9, 7, 100), MessageType.TRANSACTION),
+                        tuple("m1", MessageIdFormatter.text(9, 7, 101), MessageType.TRANSACTION),
+                        tuple("m2", MessageIdFormatter.text(9, 7, 102), MessageType.TRANSACTION));
+        assertThat(leader.waiting.totals().messages()).isZero();
+    }
+
+    @Test
+    void messageThatEndedBeforeTheRestOfItsBatchKeepsItsOutcome() {
+        long first = hold(0, 0, 0, 0, 0);
+        assertThat(end(request(run(first + 1, 1, false), run(first + 3, 1, true))))
+                .isEmpty();
+
+        assertThat(end(request(run(first, 5, true)))).containsExactly(1);
+
+        assertThat(bodies()).containsExactly("m3", "m0", "m2", "m4");
+    }
+
+    @Test
+    void partsOfABatchAreReleasedAsSingleMessagesInAnyOrder() {
+        long first = hold(new long[100]);
+
+        assertThat(end(request(run(first + 70, 30, true), run(first + 33, 1, true), run(first, 33, true))))
+                .isEmpty();
+
+        assertThat(lastKind()).isEqualTo(Command.Kind.RELEASE);
+        assertThat(bodies())
+                .containsExactlyInAnyOrderElementsOf(IntStream.range(0, 100)
+                        .filter(i -> i <= 33 || i >= 70)
+                        .mapToObj(i -> "m" + i)
+                        .toList());
+        assertThat(delivered())
+                .allMatch(message -> message.getSystemProperties()
+                        .getKeys(0)
+                        .substring(3)
+                        .equals(message.getBody().toStringUtf8().substring(1)));
+        assertThat(leader.waiting.totals().messages()).isEqualTo(36);
+    }
+
+    /** Questions to producers, lists of operators and what outlives the log are made of this. */
+    @Test
+    void aMessageOfABatchLooksLikeOneThatCameAlone() {
+        long due = leader.nowMillis.get() + 60_000;
+        long delayed = hold(due + 7, due);
+        long half = ((Outcome.Done<Long>) send(2, 0, 0)).result();
+
+        Message later = parsed(whole(delayed).bytes());
+
+        assertThat(whole(delayed).dueMillis()).isEqualTo(due + 7);
+        assertThat(whole(delayed).tagHash()).isZero();
+        assertThat(later.getTopic().getName()).isEqualTo("bills");
+        assertThat(later.getSystemProperties().getMessageType()).isEqualTo(MessageType.DELAY);
+        assertThat(later.getSystemProperties().getDeliveryTimestamp())
+                .isEqualTo(Timestamp.newBuilder()
+                        .setSeconds(due / 1000)
+                        .setNanos(7_000_000)
+                        .build());
+        assertThat(whole(half + 1).user()).isEqualTo("shop");
+        assertThat(whole(half + 1).tagHash()).isEqualTo(BytesHash.ofTag("tag1"));
+        assertThat(parsed(whole(half + 1).bytes()).getSystemProperties().hasDeliveryTimestamp())
+                .isFalse();
+        assertThat(StorePendingBatch.decode(entry(PendingMessage.logIndexOf(half)))
+                        .until(1)
+                        .code())
+                .isZero();
+    }
+
+    private Outcome<Long> sendFrom(String host) {
+        CompactBatchBuilder builder = new CompactBatchBuilder(new byte[32_768], host);
+        for (int i = 0; i < 32_768; i++) {
+            builder.add(ByteBuffer.allocate(1), Optional.empty(), List.of(), Map.of());
+            builder.due(CompactBatch.HALF);
+        }
+        return publish(CompactBatches.sealed(builder, 9, QUEUE, 1));
+    }
+
+    @Test
+    void aHostThatWouldSwellEachMessageIsRefused() {
+        leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
+
+        assertThat(sendFrom("ü".repeat(128)).error())
+                .map(BrokerError::code)
+                .contains(ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE);
+        assertThat(leader.waiting.totals().messages()).isZero();
+        assertThat(sendFrom("h".repeat(255)).isDone()).isTrue();
+    }
+
+    @Test
+    void aCommitWhoseMessageCannotBeReadFailsAlone() {
+        long lost = hold(0, 0);
+        long readable = ((Outcome.Done<Long>) send(2, 0, 0)).result();
+        leader.raft.loseUpTo(PendingMessage.logIndexOf(lost));
+
+        EndTransactionsResponse answer = ask(request(run(readable, 2, true), run(lost, 2, true)));
+
+        assertThat(answer.getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(answer.getFailuresList())
+                .extracting(FailedEnd::getNumber, failed -> failed.getStatus().getCode())
+                .containsExactly(tuple(2, Code.TOO_MANY_REQUESTS), tuple(3, Code.TOO_MANY_REQUESTS));
+        assertThat(bodies()).containsExactly("m0", "m1");
+        assertThat(ask(request(run(lost, 2, true))).getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        leader.raft.loseUpTo(0);
+        assertThat(end(request(run(lost, 2, true)))).isEmpty();
+    }
+
+    @Test
+    void aTimeBeyondAYearIsRefused() {
+        hold(0);
+        long last = leader.nowMillis.get() + Duration.ofDays(366).toMillis();
+
+        assertThat(send(2, last, last + 1).error()).map(BrokerError::code).contains(ErrorCode.ILLEGAL_DELIVERY_TIME);
+        assertThat(send(2, last).isDone()).isTrue();
+    }
+
+    @Test
+    void ticketsOfAnotherGroupOrTopicOrOfDelayedMessagesCommitNothing() {
+        long due = leader.nowMillis.get() + 60_000;
+        long first = hold(0, 0);
+        long delayed = ((Outcome.Done<Long>) send(2, due, due)).result();
+
+        assertThat(end(request(run(first, 2, true)).setBrokerGroup("g2"))).containsExactly(0, 1);
+        assertThat(end(request(run(first, 2, true).setTopicId(TOPIC + 1)))).containsExactly(0, 1);
+        assertThat(end(request(run(delayed, 2, true)))).containsExactly(0, 1);
+        assertThat(delivered()).isEmpty();
+
+        assertThat(end(request(run(first + 1, 2, true)))).containsExactly(1);
+        assertThat(bodies()).containsExactly("m1");
+    }
+
+    @Test
+    void requestsWithoutTheRightOrOutOfBoundsEndNothing() {
+        long first = hold(0, 0);
+
+        assertThat(List.of(
+                        request(run(first, 10_001, true)),
+                        request(run(first, -1, true), run(first, 3, true)),
+                        request(run(first, 2, true), run(first, 0, true)),
+                        request(run(first, 2, true)).addEnds(EndTransactionRequest.getDefaultInstance())))
+                .allMatch(request -> ask(request).getStatus().getCode() == Code.BAD_REQUEST);
+        access = (caller, action, resource, name) -> false;
+        assertThat(ask(request(run(first, 2, true))).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+        assertThat(delivered()).isEmpty();
+    }
+}

@@ -1,0 +1,271 @@
+package io.argosy.broker.protocol.remoting;
+
+import com.google.protobuf.ByteString;
+import io.argosy.broker.api.BrokerError;
+import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
+import io.argosy.broker.protocol.rocketmq.ForwardingBrokerApi;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.server.remoting.RemotingAccessControl;
+import io.argosy.server.remoting.RemotingAuditLog;
+import io.argosy.server.remoting.RemotingDispatcher;
+import io.argosy.server.remoting.RemotingFrame;
+import io.argosy.wire.access.AuthenticationResult;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** A port for classic clients before services of a test. */
+final class TestRemotingServer implements AutoCloseable {
+
+    /** The leader does not take classic clients. */
+    private static final RouteSource.BrokerGroup GROUP = new RouteSource.BrokerGroup(
+            "g1",
+            Optional.empty(),
+            1,
+            Optional.of(1),
+            List.of(replica(1, false), replica(2, true), replica(3, true)),
+            Optional.empty());
+
+    static final OffsetIdTopicNumbers NO_TOPICS = new OffsetIdTopicNumbers() {
+        @Override
+        public boolean areEnabled() {
+            return false;
+        }
+
+        @Override
+        public int numberOf(String topic) {
+            return UNKNOWN;
+        }
+
+        @Override
+        public Optional<String> topicOf(int number) {
+            return Optional.empty();
+        }
+    };
+
+    private static final MessageLookupSource NO_MESSAGES = new MessageLookupSource() {
+        @Override
+        public void find(Query query, Consumer<List<Message>> answer, Consumer<String> failed) {
+            answer.accept(List.of());
+        }
+
+        @Override
+        public void at(
+                String topic, int queueId, long offset, Consumer<List<Message>> answer, Consumer<String> failed) {
+            answer.accept(List.of());
+        }
+    };
+
+    /** Returns a gate for a server without users and quotas. */
+    private static SendAdmission openGate() {
+        byte[] key = new byte[32];
+        new SecureRandom().nextBytes(key);
+        return new SendAdmission() {
+            @Override
+            public Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic) {
+                return Optional.empty();
+            }
+
+            @Override
+            public Optional<BrokerError> chargeReply(String user, int bytes) {
+                return Optional.empty();
+            }
+
+            @Override
+            public List<byte[]> replyKeys() {
+                return List.of(key);
+            }
+
+            @Override
+            public boolean signsReplyAddresses() {
+                return true;
+            }
+        };
+    }
+
+    private static RouteSource.Replica replica(int id, boolean classic) {
+        return new RouteSource.Replica(id, "b" + id, 10911, "b" + id + ":1", true, 0, classic, false);
+    }
+
+    final List<RemotingAuditLog.Event> audited = new CopyOnWriteArrayList<>();
+
+    /** Each user signs with its name alone. */
+    private final RemotingAccessControl keys = new RemotingAccessControl() {
+        @Override
+        public RemotingAuditLog audit() {
+            return audited::add;
+        }
+
+        @Override
+        public AuthenticationResult identify(String accessKey, ByteString signed, String signature, boolean operator) {
+            return accessKey.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(accessKey, "");
+        }
+
+        @Override
+        public boolean mayManage(String user, String group) {
+            return user.equals("manager");
+        }
+
+        @Override
+        public boolean mayRead(String user, String topic) {
+            return !topic.equals("private") || user.equals("manager");
+        }
+
+        @Override
+        public boolean mayWrite(String user, String topic) {
+            return true;
+        }
+    };
+
+    final RemotingDispatcher protocol;
+    final RemotingClientRegistry clients;
+    final ClientLimits limits = ClientLimits.of(32 << 20, 32 << 20, 100);
+    volatile Optional<String> closed = Optional.empty();
+    volatile List<RouteSource.BrokerGroup> otherGroups = List.of();
+    /** How far the server's clock is ahead of {@link #time}. */
+    volatile Duration later = Duration.ZERO;
+
+    /** The base clock of the server. The server's time is this time plus {@link #later}. */
+    volatile InstantSource time = InstantSource.system();
+
+    private final Server server;
+
+    private TestRemotingServer(int self, List<ServerServiceDefinition> services, MessageLookupSource finder)
+            throws Exception {
+        RouteSource routes = new RouteSource() {
+            @Override
+            public List<BrokerGroup> groups() {
+                return Stream.concat(Stream.of(GROUP), otherGroups.stream()).toList();
+            }
+
+            @Override
+            public List<TopicQueues> places(String topic) {
+                return topic.equals("t") ? List.of(new TopicQueues(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
+            }
+        };
+        RemotingDispatcher.Dependencies common = new RemotingDispatcher.Dependencies(
+                services,
+                routes,
+                () -> Namespaces.NONE,
+                keys,
+                () -> time.instant().plus(later));
+        RemotingHandlerWiring handlers = new RemotingHandlerWiring(
+                common,
+                new RemotingHandlerWiring.Dependencies(
+                        self,
+                        "g1",
+                        (topic, queueId) -> new QueueBoundsLookup.Bounds(0, 0),
+                        Map::of,
+                        NO_TOPICS,
+                        finder,
+                        group -> group.equals("brief") ? 3 : 17,
+                        () -> ServerServiceDefinition.builder("none").build(),
+                        () -> closed,
+                        openGate(),
+                        host -> CompletableFuture.completedFuture(List.of()),
+                        (topic, queueCount, task) -> task.run()),
+                ForwardingBrokerApi::new);
+        clients = handlers.clients;
+        protocol = self == 0 ? new RemotingDispatcher(common, Optional.empty()) : handlers.protocol();
+        server = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
+                        limits,
+                        Optional.of(protocol))
+                .build()
+                .start();
+    }
+
+    /** @param services over bytes */
+    static TestRemotingServer open(int self, List<ServerServiceDefinition> services) throws Exception {
+        return new TestRemotingServer(self, services, NO_MESSAGES);
+    }
+
+    static TestRemotingServer open(int self, List<ServerServiceDefinition> services, MessageLookupSource finder)
+            throws Exception {
+        return new TestRemotingServer(self, services, finder);
+    }
+
+    int port() {
+        return server.getPort();
+    }
+
+    Client connect() throws IOException {
+        return new Client(new Socket(InetAddress.getLoopbackAddress(), server.getPort()));
+    }
+
+    @Override
+    public void close() {
+        server.shutdownNow();
+    }
+
+    static final class Client implements AutoCloseable {
+
+        final Socket socket;
+        private final AtomicInteger opaques = new AtomicInteger(100);
+
+        private Client(Socket socket) {
+            this.socket = socket;
+        }
+
+        /** Sends a request, and returns its number. */
+        int send(int code, Map<String, String> fields, String text) throws IOException {
+            int opaque = opaques.incrementAndGet();
+            ByteString body = ByteString.copyFromUtf8(text);
+            socket.getOutputStream()
+                    .write(new RemotingFrame(true, code, 0, 409, opaque, 0, "", fields, body).encodeHead());
+            socket.getOutputStream().write(body.toByteArray());
+            return opaque;
+        }
+
+        /** The answer to it; what the server says by itself meanwhile is passed over. */
+        RemotingFrame ask(int code, Map<String, String> fields, String text) throws IOException {
+            int opaque = send(code, fields, text);
+            RemotingFrame frame = next();
+            while (!frame.isResponse() || frame.opaque() != opaque) {
+                frame = next();
+            }
+            return frame;
+        }
+
+        RemotingFrame next() throws IOException {
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            byte[] frame = new byte[in.readInt()];
+            in.readFully(frame);
+            ByteBuffer bytes = ByteBuffer.wrap(frame);
+            int second = bytes.getInt();
+            int header = RemotingFrame.headerBytes(second);
+            return RemotingFrame.decode(second, bytes.slice(4, header))
+                    .withBody(ByteString.copyFrom(frame, 4 + header, frame.length - 4 - header));
+        }
+
+        @Override
+        public void close() throws IOException {
+            socket.close();
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package io.argosy.broker.simulation.leading;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.raft.sim.SilentReplicas;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Consumers, producers and operators on the leading floor, judged by what the documents promise. */
+@ExtendWith(SilentReplicas.class)
+class HistoryCheckerSeedsTest {
+
+    /** Others with each commit. More of them: {@code scripts/simulate.sh --judge --minutes 10 --jobs 2}. */
+    private static final int SEEDS = Boolean.getBoolean("argosy.long") ? 200 : 50;
+
+    /** Seeds that have exposed a bug in the broker or in the history checker. */
+    private static final long[] MENDED = {
+        1_534_030,
+        1_544_582,
+        1_630_861,
+        1_804_724,
+        3_105_994,
+        3_243_029,
+        6_007_071,
+        6_008_648,
+        7_153_847,
+        8_022_678,
+        31_007_960,
+        31_010_449,
+        47_000_973,
+        47_011_942,
+        48_004_750,
+        50_018_791
+    };
+
+    @Test
+    void noSeedBreaksAPromise() {
+        long first = Long.getLong("argosy.firstSeed", 1);
+        Optional<Trial> broken = LongStream.concat(
+                        LongStream.of(MENDED), LongStream.range(first, first + Long.getLong("sim.judged", SEEDS)))
+                .parallel()
+                .mapToObj(seed -> Trial.of(Script.of(seed)))
+                .filter(trial -> trial.broken().isPresent())
+                .findFirst();
+
+        assertThat(broken.map(trial -> Shortest.of(trial).describe())).isEmpty();
+    }
+}

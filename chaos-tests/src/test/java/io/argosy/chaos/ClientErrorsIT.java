@@ -1,0 +1,172 @@
+package io.argosy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Applications with the official clients for Node.js and Python see what docs/reference/errors.md says, and then end. */
+@Timeout(600)
+@ExtendWith(SharedCluster.class)
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason = "SKIPPED: each case is a process; run it with scripts/verify.sh -Dargosy.long=true")
+class ClientErrorsIT {
+
+    private static final String SECRET = "a-secret-of-all-these-users";
+    private static final String TOPIC = "refusals";
+    private static final int SECONDS_MAX = 60;
+
+    private static TestCluster cluster;
+
+    /** @param row of the reasons on the page, by the beginning of its case */
+    private record Case(String row, String user, String secret, String action, String topic) {
+
+        String[] arguments(String endpoint) {
+            return new String[] {endpoint, user, secret, action, topic, action.equals("send") ? "1" : "billing"};
+        }
+
+        /** The page has other names. */
+        String text() throws IOException {
+            String line =
+                    Files.readAllLines(Path.of(TestCluster.required("argosy.home"), "docs/reference/errors.md"))
+                            .stream()
+                            .filter(each -> each.startsWith("| " + row))
+                            .findFirst()
+                            .orElseThrow();
+            return line.substring(line.indexOf('`') + 1, line.lastIndexOf('`'))
+                    .replace("shop", user)
+                    .replace("orders", topic);
+        }
+    }
+
+    private static final List<Case> CASES = List.of(
+            new Case("No access key", "", "", "send", TOPIC),
+            new Case("Wrong secret", "reader", "wrong", "receive", TOPIC),
+            new Case("Disabled user", "disabled", SECRET, "send", TOPIC),
+            new Case("Send without the publish permission", "reader", SECRET, "send", TOPIC),
+            new Case("No permission on the consumer group", "reader", SECRET, "receive", TOPIC),
+            new Case("Connection quota exceeded", "narrow", SECRET, "send", TOPIC));
+
+    private static final Case WITHOUT_ANY_RIGHT =
+            new Case("No permission on the topic", "reader", SECRET, "send", "foreign");
+
+    /** A Python client hears it from the call, which knows the right that it needs. */
+    private static final Case WITHOUT_ANY_RIGHT_IN_PYTHON =
+            new Case("Send without the publish permission", "reader", SECRET, "send", "foreign");
+
+    /** They take the one connection of their user at each replica. */
+    private static final List<Producer> holders = new ArrayList<>();
+
+    @BeforeAll
+    static void switchOn(TestCluster shared, @TempDir Path folder) throws Exception {
+        cluster = shared;
+        String secret = Files.writeString(folder.resolve("secret"), SECRET).toString();
+        cluster.argosy("topic", "create", TOPIC);
+        for (String user : List.of("reader", "disabled", "narrow")) {
+            cluster.argosy("user", "create", user, "--secret-from", secret);
+        }
+        cluster.argosy("user", "create", "slow", "--secret-from", secret, "--superuser");
+        cluster.argosy("user", "alter", "slow", "--messages-in", "2");
+        cluster.argosy("user", "alter", "disabled", "--disabled", "true");
+        cluster.argosy("acl", "grant", "reader", "subscribe", "topic:" + TOPIC);
+        cluster.argosy("user", "alter", "narrow", "--connections", "1");
+        cluster.argosy("acl", "grant", "narrow", "publish", "topic:" + TOPIC);
+        cluster.argosy("cluster", "access", "on", "--yes");
+        for (int replica = 1; replica <= cluster.nodes(); replica++) {
+            holdConnectionTo(replica);
+        }
+    }
+
+    private static void holdConnectionTo(int replica) throws ClientException {
+        try {
+            holders.add(RocketMqClientFactory.of(cluster.replicaAddress(replica), false, "narrow", SECRET)
+                    .producer(TOPIC));
+        } catch (IllegalStateException heldAlready) {
+            // A producer also connects to one address of its route.
+            assertThat(heldAlready).hasStackTraceContaining("quota connections: 1 to each broker");
+        }
+    }
+
+    @AfterAll
+    static void switchOff() throws IOException {
+        cluster.argosy("cluster", "access", "off");
+        for (Producer holder : holders) {
+            holder.close();
+        }
+    }
+
+    private static List<Case> casesWith(Case more) {
+        return Stream.concat(CASES.stream(), Stream.of(more)).toList();
+    }
+
+    private static List<String> servers() {
+        return List.of(cluster.endpoints(), cluster.replicaAddress(1));
+    }
+
+    private static String peerPort() {
+        return "127.0.0.1:" + (cluster.replicaPort(1) + 1);
+    }
+
+    @Test
+    void nodeApplicationsAreToldWhy() throws Exception {
+        NodeClient node = NodeClient.find("refusals-node");
+        SoftAssertions softly = new SoftAssertions();
+
+        for (String server : servers()) {
+            for (Case refused : casesWith(WITHOUT_ANY_RIGHT)) {
+                softly.assertThat(run(node, refused.arguments(server)))
+                        .as("%s at %s", refused, server)
+                        .startsWith("startup: ")
+                        .contains(refused.text());
+            }
+        }
+        softly.assertThat(run(node, peerPort(), "slow", SECRET, "send", TOPIC, "1"))
+                .contains("this port takes TLS only: it is for the servers of a cluster");
+        softly.assertThat(run(node, cluster.endpoints(), "slow", SECRET, "send", TOPIC, "6"))
+                .startsWith("done");
+        softly.assertAll();
+    }
+
+    private static String run(NodeClient node, String... arguments) throws Exception {
+        return node.run(
+                SECONDS_MAX,
+                Stream.concat(Stream.of("refused.js"), Stream.of(arguments)).toArray(String[]::new));
+    }
+
+    @Test
+    void pythonApplicationsAreToldWhy() throws Exception {
+        PythonClient python = PythonClient.find();
+        SoftAssertions softly = new SoftAssertions();
+
+        for (String server : servers()) {
+            for (Case refused : casesWith(WITHOUT_ANY_RIGHT_IN_PYTHON)) {
+                softly.assertThat(python.run(SECONDS_MAX, "refused.py", refused.arguments(server)))
+                        .as("%s at %s", refused, server)
+                        .contains(refused.action + ": ", refused.text());
+            }
+        }
+        softly.assertThat(python.run(SECONDS_MAX, "refused.py", peerPort(), "slow", SECRET, "send", TOPIC, "1"))
+                .contains("send: failed to fetch topic:" + TOPIC + " route");
+        softly.assertThat(
+                        python.run(SECONDS_MAX, "refused.py", cluster.endpoints(), "slow", SECRET, "send", TOPIC, "6"))
+                .as("it repeats no send that is refused for a quota")
+                .contains("done");
+        softly.assertAll();
+    }
+}

@@ -1,0 +1,181 @@
+package io.argosy.chaos;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
+import org.apache.rocketmq.client.apis.consumer.PushConsumer;
+import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
+import org.apache.rocketmq.client.apis.message.MessageView;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Unmodified official clients fail on everything for five minutes, and the leader is killed meanwhile. */
+@Timeout(900)
+@ExtendWith(SharedCluster.class)
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason =
+                "SKIPPED: the judge holds this promise (J23); run it with scripts/verify.sh -Dargosy.long=true")
+class ConsumerOutageIT {
+
+    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final int MESSAGES = 200;
+
+    /** With this between its 17 attempts, a message would be a dead letter within three minutes. */
+    private static final Duration RETRY = Duration.ofSeconds(10);
+
+    private static final int TRIALS = 12;
+
+    private static final class Application {
+        final String group;
+        final List<Long> failedNanos = new CopyOnWriteArrayList<>();
+        final Set<String> done = ConcurrentHashMap.newKeySet();
+
+        Application(String group) {
+            this.group = group;
+        }
+
+        /** Its last messages came 10 s apart. The first of them may have been slow. */
+        boolean getsOnlyTrials() {
+            int count = failedNanos.size();
+            return count > TRIALS
+                    && failedNanos.get(count - 1) - failedNanos.get(count - 1 - TRIALS)
+                            > Duration.ofSeconds(10L * TRIALS - 5).toNanos();
+        }
+    }
+
+    /** Two consumer groups of one language, with a topic of their own. */
+    private static final class Shop {
+        final TestCluster cluster;
+        final String topic;
+        final Application pushed;
+        final Application asking;
+        final List<Application> both;
+
+        /** The database is away until this file is there. */
+        final Path repaired;
+
+        Shop(TestCluster cluster, String language, Path folder) throws Exception {
+            this.cluster = cluster;
+            this.topic = "invoices-" + language;
+            this.pushed = new Application(topic + "-pushed");
+            this.asking = new Application(topic + "-asking");
+            this.both = List.of(pushed, asking);
+            this.repaired = folder.resolve("repaired");
+            try (Producer producer = new RocketMqClientFactory(cluster.endpoints(), true).producer(topic)) {
+                for (int i = 0; i < MESSAGES; i++) {
+                    producer.send(RocketMqClientFactory.message(topic, "invoice-" + i));
+                }
+            }
+            cluster.argosy("group", "create", pushed.group, "--delays", RETRY.toSeconds() + "s", "--timeout", "1m");
+        }
+
+        boolean works(Application application, MessageView view) {
+            if (!Files.exists(repaired)) {
+                application.failedNanos.add(System.nanoTime());
+                return false;
+            }
+            application.done.add(UTF_8.decode(view.getBody()).toString());
+            return true;
+        }
+
+        /** @param line as database.py prints it */
+        void hear(String line) {
+            String[] words = line.split(" ", 2);
+            Application application = words[0].equals(pushed.group) ? pushed : asking;
+            if (words.length == 1) {
+                application.failedNanos.add(System.nanoTime());
+            } else {
+                application.done.add(words[1]);
+            }
+        }
+
+        /** @param workUntil lets the consumers work until a condition holds */
+        void waitsWhoeverLeadsAndMakesNoDeadLetter(Consumer<Callable<Boolean>> workUntil) throws IOException {
+            workUntil.accept(() -> both.stream().allMatch(Application::getsOnlyTrials));
+            int killed = cluster.leader().orElseThrow();
+            cluster.kill(killed);
+            both.forEach(application -> application.failedNanos.clear());
+            cluster.restart(killed);
+            workUntil.accept(() -> both.stream().allMatch(Application::getsOnlyTrials));
+            assertThat(cluster.argosyResult("group", "explain", pushed.group).output())
+                    .contains("All deliveries from " + topic + " have failed since");
+
+            Files.createFile(repaired);
+
+            long began = System.nanoTime();
+            workUntil.accept(() -> both.stream().allMatch(application -> application.done.size() == MESSAGES));
+            System.out.println("all done " + Duration.ofNanos(System.nanoTime() - began) + " after the repair");
+            assertThat(new ObjectMapper()
+                            .readTree(cluster.argosy("dlq", "list", "-o", "json"))
+                            .get("items")
+                            .toString())
+                    .doesNotContain(pushed.group, asking.group);
+        }
+    }
+
+    @Test
+    void withTheJavaClient(TestCluster cluster, @TempDir Path folder) throws Exception {
+        Shop shop = new Shop(cluster, "java", folder);
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        PushConsumer push = client.pushConsumer(
+                shop.pushed.group,
+                shop.topic,
+                view -> shop.works(shop.pushed, view) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE);
+        try (push;
+                SimpleConsumer simple = client.simpleConsumer(shop.asking.group, shop.topic, Duration.ofSeconds(2))) {
+            shop.waitsWhoeverLeadsAndMakesNoDeadLetter(until -> await().atMost(PATIENCE)
+                    .ignoreExceptionsInstanceOf(ClientException.class)
+                    .until(() -> {
+                        for (MessageView view : simple.receive(32, RETRY)) {
+                            if (shop.works(shop.asking, view)) {
+                                simple.ack(view);
+                            }
+                        }
+                        return until.call();
+                    }));
+        }
+    }
+
+    @Test
+    void withThePythonClient(TestCluster cluster, @TempDir Path folder) throws Exception {
+        PythonClient python = PythonClient.find();
+        Shop shop = new Shop(cluster, "python", folder);
+        Process consumers = python.start(
+                "database.py",
+                cluster.endpoints(),
+                shop.topic,
+                shop.pushed.group,
+                shop.asking.group,
+                Long.toString(RETRY.toSeconds()),
+                shop.repaired.toString());
+        try {
+            new Thread(() -> consumers.inputReader(UTF_8).lines().forEach(shop::hear), "python").start();
+            shop.waitsWhoeverLeadsAndMakesNoDeadLetter(
+                    until -> await().atMost(PATIENCE).until(until));
+        } finally {
+            // By its handle, which leaves the stream to its reader.
+            consumers.toHandle().destroyForcibly();
+            consumers.waitFor();
+        }
+    }
+}

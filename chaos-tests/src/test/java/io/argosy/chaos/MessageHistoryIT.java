@@ -1,0 +1,154 @@
+package io.argosy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
+import org.apache.rocketmq.client.apis.consumer.PushConsumer;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.apache.rocketmq.client.apis.producer.Transaction;
+import org.apache.rocketmq.client.apis.producer.TransactionResolution;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** {@code argosy message explain} of messages of the unmodified Java client, with leaders killed in between. */
+@Timeout(300)
+@ExtendWith(SharedCluster.class)
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason =
+                "SKIPPED: the tests of broker/ and tools/cli/ tell the lives of messages, too; run it with scripts/verify.sh -Dargosy.long=true")
+class MessageHistoryIT {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    private static final ClientServiceProvider PROVIDER = ClientServiceProvider.loadService();
+
+    private static TestCluster cluster;
+
+    @BeforeAll
+    static void useCluster(TestCluster shared) {
+        cluster = shared;
+        await().atMost(PATIENCE)
+                .until(() -> cluster.argosyResult("group", "create", "shippers", "--attempts", "2", "--delays", "1s")
+                                .exitCode()
+                        == 0);
+    }
+
+    private static JsonNode json(String... command) throws IOException {
+        return new ObjectMapper().readTree(cluster.argosy(command));
+    }
+
+    private static void killLeader() {
+        int killed = cluster.leader().orElseThrow();
+        cluster.kill(killed);
+        cluster.restart(killed);
+    }
+
+    private static JsonNode explained(String topic, String key) throws IOException {
+        String id = json("message", "query", topic, "--key", key, "-o", "json")
+                .at("/items/0/messageId")
+                .asText();
+        return json("message", "explain", id, "-o", "json");
+    }
+
+    @Test
+    void everyStepIsToldWhoeverLed() throws Exception {
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        AtomicBoolean works = new AtomicBoolean();
+        Set<Integer> attempts = ConcurrentHashMap.newKeySet();
+        try (Producer producer = client.producer("parcels")) {
+            producer.send(PROVIDER.newMessageBuilder()
+                    .setTopic("parcels")
+                    .setKeys("parcel-1")
+                    .setBody("to Bremen".getBytes(StandardCharsets.UTF_8))
+                    .setDeliveryTimestamp(System.currentTimeMillis() + 3000)
+                    .build());
+        }
+        PushConsumer consumer = client.pushConsumer("shippers", "parcels", view -> {
+            attempts.add(view.getDeliveryAttempt());
+            return works.get() ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
+        });
+        try {
+            await().atMost(PATIENCE).until(() -> !attempts.isEmpty());
+            killLeader();
+            await().atMost(PATIENCE)
+                    .until(() -> cluster.argosyResult("dlq", "show", "shippers", "-o", "json")
+                            .output()
+                            .contains("to Bremen"));
+            killLeader();
+            works.set(true);
+            cluster.argosy("dlq", "redrive", "shippers");
+            await().atMost(PATIENCE)
+                    .until(() -> explained("parcels", "parcel-1")
+                            .path("groups")
+                            .findValuesAsText("state")
+                            .contains("DONE"));
+        } finally {
+            consumer.close();
+        }
+
+        JsonNode life = explained("parcels", "parcel-1");
+        assertThat(life.path("whole").asBoolean()).isTrue();
+        assertThat(life.path("events").findValuesAsText("what"))
+                .containsSubsequence(
+                        "WAITS_FOR_TIME",
+                        "CAME_DUE",
+                        "TAKEN",
+                        "RETURNED",
+                        "TAKEN",
+                        "DEAD_LETTER",
+                        "SENT_BACK",
+                        "TAKEN",
+                        "ACKNOWLEDGED");
+        assertThat(life.path("events").findValuesAsText("reason")).containsExactly("refused by its consumer");
+        assertThat(life.path("groups").findValuesAsText("state")).containsExactlyInAnyOrder("DEAD_LETTER", "DONE");
+    }
+
+    @Test
+    void aTransactionIsToldWithItsEnd() throws Exception {
+        RocketMqClientFactory client = new RocketMqClientFactory(cluster.endpoints(), true);
+        cluster.argosy("topic", "create", "fees", "--type", "normal");
+        try (Producer producer = client.transactionProducer("fees", view -> TransactionResolution.UNKNOWN)) {
+            for (String key : List.of("kept", "dropped")) {
+                Transaction transaction = producer.beginTransaction();
+                producer.send(
+                        PROVIDER.newMessageBuilder()
+                                .setTopic("fees")
+                                .setKeys(key)
+                                .setBody(new byte[] {1})
+                                .build(),
+                        transaction);
+                killLeader();
+                if (key.equals("kept")) {
+                    transaction.commit();
+                    assertThat(explained("fees", key).path("events").findValuesAsText("what"))
+                            .containsExactly("WAITS_FOR_COMMIT", "COMMITTED");
+                } else {
+                    String id = json("message", "query", "fees", "--key", key, "-o", "json")
+                            .at("/items/0/messageId")
+                            .asText();
+                    transaction.rollback();
+                    assertThat(json("message", "explain", id, "-o", "json")
+                                    .path("events")
+                                    .findValuesAsText("what"))
+                            .containsExactly("WAITS_FOR_COMMIT", "WITHDRAWN");
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,275 @@
+package io.argosy.chaos;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Compression;
+import io.argosy.client.Message;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.rocketmq.client.apis.ClientException;
+import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
+import org.apache.rocketmq.client.apis.consumer.FilterExpression;
+import org.apache.rocketmq.client.apis.consumer.FilterExpressionType;
+import org.apache.rocketmq.client.apis.consumer.PushConsumer;
+import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
+import org.apache.rocketmq.client.apis.message.MessageView;
+import org.apache.rocketmq.client.apis.producer.Producer;
+import org.apache.rocketmq.client.apis.producer.SendReceipt;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The unmodified Java client against real processes. */
+@ExtendWith(SharedCluster.class)
+class RocketMqJavaClientIT {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private static TestCluster cluster;
+
+    @BeforeAll
+    static void useCluster(TestCluster shared) {
+        cluster = shared;
+    }
+
+    @Test
+    void simpleConsumerReceivesWhatWasSentOverTls() throws Exception {
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+        Set<String> sent = send(client, "simple-tls", 100);
+
+        assertThat(receive(client, "simple-tls-group", "simple-tls", sent.size()))
+                .isEqualTo(sent);
+    }
+
+    @Test
+    void simpleConsumerReceivesWhatWasSentInPlaintextThroughAnyReplica() throws Exception {
+        Set<String> sent = send(TestCluster.officialClient(cluster.replicaAddress(1), false), "simple-plain", 50);
+
+        RocketMqClientFactory other = TestCluster.officialClient(cluster.replicaAddress(3), false);
+
+        assertThat(receive(other, "simple-plain-group", "simple-plain", sent.size()))
+                .isEqualTo(sent);
+    }
+
+    @Test
+    void pushConsumerReceivesEverything() throws Exception {
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+        Set<String> sent = send(client, "push", 200);
+        Set<String> received = ConcurrentHashMap.newKeySet();
+
+        PushConsumer consumer = client.pushConsumer("push-group", "push", view -> {
+            received.add(body(view));
+            return ConsumeResult.SUCCESS;
+        });
+        try {
+            assertThat(consumer.getConsumerGroup()).isEqualTo("push-group");
+            await().atMost(PATIENCE).until(() -> received.containsAll(sent));
+            assertThat(received).isEqualTo(sent);
+        } finally {
+            close(consumer, () -> send(client, "push", 1));
+        }
+    }
+
+    /** Closing waits for the poll that is under way, which ends with the next message, or after 20 s. */
+    private static void close(PushConsumer consumer, Callable<?> nextMessage) {
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(() -> {
+            try {
+                consumer.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+        await().atMost(PATIENCE).until(() -> {
+            nextMessage.call();
+            return closed.isDone();
+        });
+        closed.join();
+    }
+
+    @Test
+    void messagesOfOurBatchesArriveOneByOneHoweverTheyWereCompressed() throws Exception {
+        for (Compression how : Compression.values()) {
+            String topic = "batches-" + how;
+            sendTogether(topic, how, 200);
+
+            Map<String, MessageView> received = new ConcurrentHashMap<>();
+            try (SimpleConsumer consumer = TestCluster.officialClient(cluster.endpoints(), true)
+                    .simpleConsumer("batches-group-" + how, topic, Duration.ofSeconds(2))) {
+                await().atMost(PATIENCE).until(() -> {
+                    for (MessageView view : consumer.receive(32, Duration.ofSeconds(20))) {
+                        received.put(body(view), view);
+                        consumer.ack(view);
+                    }
+                    return received.size() >= 200;
+                });
+            }
+            MessageView one = requireNonNull(received.get("again and again the same 42"));
+            assertThat(one.getTag()).contains("even");
+            assertThat(one.getKeys()).containsExactly("key-42");
+            assertThat(one.getProperties()).containsEntry("number", "42");
+            assertThat(requireNonNull(received.get("again and again the same 43"))
+                            .getTag())
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void consumersGetWhatTheirFiltersWantAlthoughTheLeaderIsKilled() throws Exception {
+        sendTogether("filters", Compression.NONE, 300);
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+        Set<String> byCondition = ConcurrentHashMap.newKeySet();
+        PushConsumer push = client.pushConsumer(
+                "filters-push", "filters", new FilterExpression("number >= 200", FilterExpressionType.SQL92), view -> {
+                    byCondition.add(view.getProperties().get("number"));
+                    return ConsumeResult.SUCCESS;
+                });
+        Set<String> byTag = ConcurrentHashMap.newKeySet();
+        try (SimpleConsumer simple = client.simpleConsumer(
+                "filters-simple", "filters", new FilterExpression("even || odd"), Duration.ofSeconds(2))) {
+            take(simple, byTag, 50);
+            int killed = cluster.awaitLeader();
+            cluster.kill(killed);
+            take(simple, byTag, 150);
+            cluster.restart(killed);
+            await().atMost(PATIENCE).until(() -> byCondition.size() >= 50);
+        } finally {
+            close(push, () -> {
+                sendTogether("filters", Compression.NONE, 300);
+                return 0;
+            });
+        }
+        assertThat(byTag).hasSize(150).allMatch(number -> Integer.parseInt(number) % 2 == 0);
+        assertThat(byCondition).hasSize(50).allMatch(number -> Integer.parseInt(number) >= 200);
+    }
+
+    private static void take(SimpleConsumer consumer, Set<String> numbers, int count) {
+        await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(ClientException.class)
+                .until(() -> {
+                    for (MessageView view : consumer.receive(16, Duration.ofSeconds(20))) {
+                        assertThat(view.getTag()).contains("even");
+                        numbers.add(view.getProperties().get("number"));
+                        consumer.ack(view);
+                    }
+                    return numbers.size() >= count;
+                });
+    }
+
+    private static void sendTogether(String topic, Compression how, int count) {
+        try (ArgosyClient client =
+                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+                io.argosy.client.Producer producer = client.producer()
+                        .compression(how)
+                        .linger(Duration.ofMillis(20))
+                        .build()) {
+            for (int i = 0; i < count; i++) {
+                Message.Builder message =
+                        Message.builder(topic, ("again and again the same " + i).getBytes(StandardCharsets.UTF_8));
+                if (i % 2 == 0) {
+                    message.tag("even").keys("key-" + i).property("number", "" + i);
+                }
+                producer.sendOneWay(message.build());
+            }
+            producer.flush();
+        }
+    }
+
+    @Test
+    void messageThatIsNotAcknowledgedComesAgainWithTheNextAttempt() throws Exception {
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+        send(client, "redelivery", 1);
+
+        try (SimpleConsumer consumer = client.simpleConsumer("redelivery-group", "redelivery", Duration.ofSeconds(5))) {
+            MessageView first = receiveOne(consumer);
+            consumer.changeInvisibleDuration(first, Duration.ofMillis(500));
+            MessageView second = receiveOne(consumer);
+            consumer.ack(second);
+
+            assertThat(first.getDeliveryAttempt()).isEqualTo(1);
+            assertThat(second.getDeliveryAttempt()).isEqualTo(2);
+            assertThat(second.getMessageId()).isEqualTo(first.getMessageId());
+            assertThat(consumer.receive(1, Duration.ofSeconds(10))).isEmpty();
+        }
+    }
+
+    @Test
+    void everythingAcknowledgedIsReceivedAlthoughTheLeaderIsKilledInTheMiddle() throws Exception {
+        RocketMqClientFactory client = TestCluster.officialClient(cluster.endpoints(), true);
+        Set<String> sent;
+        int killed;
+        try (Producer producer = client.producer("kill")) {
+            sent = new java.util.HashSet<>(send(producer, "kill", 0, 300));
+            killed = cluster.awaitLeader();
+            cluster.kill(killed);
+            sent.addAll(send(producer, "kill", 300, 600));
+        }
+        cluster.restart(killed);
+
+        assertThat(receive(client, "kill-group", "kill", sent.size())).isEqualTo(sent);
+        await().atMost(PATIENCE).until(() -> cluster.leader().isPresent());
+    }
+
+    private static Set<String> send(RocketMqClientFactory client, String topic, int count) throws Exception {
+        try (Producer producer = client.producer(topic)) {
+            return send(producer, topic, 0, count);
+        }
+    }
+
+    private static Set<String> send(Producer producer, String topic, int from, int to) throws Exception {
+        List<CompletableFuture<SendReceipt>> receipts = new ArrayList<>();
+        Set<String> bodies = ConcurrentHashMap.newKeySet();
+        for (int i = from; i < to; i++) {
+            String body = topic + "-" + i;
+            bodies.add(body);
+            if (i % 2 == 0) {
+                producer.send(RocketMqClientFactory.message(topic, body));
+            } else {
+                receipts.add(producer.sendAsync(RocketMqClientFactory.message(topic, body)));
+            }
+        }
+        for (CompletableFuture<SendReceipt> receipt : receipts) {
+            assertThat(receipt.get().getMessageId()).isNotNull();
+        }
+        return bodies;
+    }
+
+    private static Set<String> receive(RocketMqClientFactory client, String group, String topic, int count)
+            throws Exception {
+        Set<String> received = ConcurrentHashMap.newKeySet();
+        try (SimpleConsumer consumer = client.simpleConsumer(group, topic, Duration.ofSeconds(2))) {
+            await().atMost(PATIENCE).until(() -> {
+                for (MessageView view : consumer.receive(32, Duration.ofSeconds(20))) {
+                    received.add(body(view));
+                    consumer.ack(view);
+                }
+                return received.size() >= count;
+            });
+        }
+        return received;
+    }
+
+    private static MessageView receiveOne(SimpleConsumer consumer) throws Exception {
+        List<MessageView> views = new ArrayList<>();
+        await().atMost(PATIENCE).until(() -> {
+            views.addAll(consumer.receive(1, Duration.ofSeconds(10)));
+            return !views.isEmpty();
+        });
+        return views.get(0);
+    }
+
+    private static String body(MessageView view) {
+        return StandardCharsets.UTF_8.decode(view.getBody()).toString();
+    }
+}

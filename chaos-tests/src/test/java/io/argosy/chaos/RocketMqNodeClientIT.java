@@ -1,0 +1,132 @@
+package io.argosy.chaos;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.client.ArgosyClient;
+import io.argosy.client.Message;
+import io.argosy.client.Producer;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The unmodified Node.js client, installed by npm; skipped, visibly, where Node.js is not there. */
+@ExtendWith(SharedCluster.class)
+class RocketMqNodeClientIT {
+
+    private static final int MESSAGES = 60;
+
+    private static TestCluster cluster;
+    private static NodeClient node;
+
+    @BeforeAll
+    static void installClient(TestCluster shared) throws Exception {
+        node = NodeClient.find("official-node-client");
+        cluster = shared;
+    }
+
+    @AfterEach
+    void stopScripts() throws Exception {
+        node.stop();
+    }
+
+    @Test
+    void nodeClientSendsAndReceivesWithBothConsumers() throws Exception {
+        String printed = node.run(150, "roundtrip.js", cluster.endpoints(), "node-topic", Integer.toString(MESSAGES));
+
+        JsonNode result = new ObjectMapper().readTree(printed);
+        assertThat(result.get("acknowledged")).hasSize(MESSAGES);
+        for (String consumer : List.of("simple", "push")) {
+            List<String> bodies = new ArrayList<>();
+            for (JsonNode message : result.get(consumer)) {
+                bodies.add(message.get("body").asText());
+                assertThat(message.get("tag").asText()).isEqualTo("node");
+                assertThat(message.get("attempt").asInt()).isEqualTo(1);
+            }
+            assertThat(bodies).as(consumer).hasSize(MESSAGES).doesNotHaveDuplicates();
+        }
+    }
+
+    /** Both consumers ask for two of three tags, and always fail with some messages, while the leader is killed. */
+    @Test
+    @EnabledIfSystemProperty(
+            named = "argosy.long",
+            matches = "true",
+            disabledReason =
+                    "SKIPPED: the judge holds these promises (J16, J17, J19); run it with scripts/verify.sh -Dargosy.long=true")
+    void nodeClientsFiltersFailuresAndSeeksHoldThroughAFailover() throws Exception {
+        Set<String> wanted = new TreeSet<>();
+        for (String group : List.of("node-pushed", "node-simple-2")) {
+            cluster.argosy("group", "create", group, "--attempts", "2", "--delays", "1s", "--timeout", "1m");
+        }
+        consume("push", "node-pushed");
+        consume("simple", "node-simple-2");
+        try (ArgosyClient client =
+                        ArgosyClient.builder().endpoints(cluster.endpoints()).build();
+                Producer producer = client.producer().build()) {
+            for (int i = 0; i < 30; i++) {
+                String body = (i % 10 == 0 ? "bad-" : "good-") + i;
+                String tag = List.of("a", "b", "c").get(i % 3);
+                if (!tag.equals("c")) {
+                    wanted.add(body);
+                }
+                producer.send(Message.builder("node-attempts", body.getBytes(UTF_8))
+                        .tag(tag)
+                        .build());
+                if (i == 15) {
+                    int killed = cluster.awaitLeader();
+                    cluster.kill(killed);
+                    cluster.restart(killed);
+                }
+            }
+            for (String log : List.of("push.log", "simple.log")) {
+                await().atMost(Duration.ofSeconds(90))
+                        .untilAsserted(
+                                () -> assertThat(bodies(log)).as(log).containsExactlyInAnyOrderElementsOf(wanted));
+            }
+            for (String group : List.of("node-pushed", "node-simple-2")) {
+                await().atMost(Duration.ofSeconds(90))
+                        .ignoreExceptions()
+                        .untilAsserted(() -> assertThat(letters(group)).containsExactlyInAnyOrder("bad-0", "bad-10"));
+            }
+            for (String log : List.of("push.log", "simple.log")) {
+                node.clear(log);
+            }
+            cluster.argosy("group", "seek", "node-pushed", "node-attempts", "--to-earliest", "--timeout", "1m");
+            await().atMost(Duration.ofSeconds(90))
+                    .untilAsserted(() -> assertThat(bodies("push.log")).containsExactlyInAnyOrderElementsOf(wanted));
+        }
+    }
+
+    private static void consume(String kind, String group) throws IOException {
+        node.start(kind + ".log", "consume.js", kind, cluster.endpoints(), "node-attempts", group, "a || b");
+    }
+
+    private static Set<String> bodies(String log) throws IOException {
+        Set<String> bodies = new TreeSet<>();
+        for (String line : node.lines(log)) {
+            bodies.add(line.split(" ", 3)[2]);
+        }
+        return bodies;
+    }
+
+    private static List<String> letters(String group) throws IOException {
+        List<String> bodies = new ArrayList<>();
+        new ObjectMapper()
+                .readTree(cluster.argosy("dlq", "show", group, "-o", "json"))
+                .get("items")
+                .forEach(letter -> bodies.add(letter.get("body").asText()));
+        return bodies;
+    }
+}

@@ -1,0 +1,126 @@
+package io.argosy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Messages in order, for later and within transactions, from the unmodified Node.js client, while the leader dies. */
+@ExtendWith(SharedCluster.class)
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason =
+                "SKIPPED: ChaosIT has these kinds of messages, RocketMqNodeClientIT this client; run it with scripts/verify.sh -Dargosy.long=true")
+class RocketMqNodeOrderingIT {
+
+    private static final int GROUPS = 8;
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    private static TestCluster cluster;
+    private static NodeClient node;
+
+    @BeforeAll
+    static void installClient(TestCluster shared) throws Exception {
+        node = NodeClient.find("official-node-order-client");
+        cluster = shared;
+    }
+
+    @AfterEach
+    void stopScripts() throws Exception {
+        node.stop();
+    }
+
+    @Test
+    void orderTimesAndTransactionsHoldWhileTheLeaderDies() throws Exception {
+        Process producer = node.start("rounds.log", "rounds.js", cluster.endpoints(), Integer.toString(GROUPS));
+        // The first message with a message group creates a topic of type FIFO, and a push consumer asks for the type
+        // once.
+        await().atMost(PATIENCE).until(() -> !sent("round ").isEmpty());
+        for (String kind : List.of("push", "simple")) {
+            for (int i = 0; i < 2; i++) {
+                node.start(kind + ".log", "consume.js", kind, cluster.endpoints(), "steps", kind, "*");
+            }
+        }
+        node.start("others.log", "consume.js", "push", cluster.endpoints(), "reminders,payments", "others", "*");
+        for (String log : List.of("push.log", "simple.log", "others.log")) {
+            await().atMost(PATIENCE).until(() -> node.lines(log).size() > 5);
+        }
+        int killed = cluster.leader().orElseThrow();
+        cluster.kill(killed);
+        cluster.restart(killed);
+        int before = sent("round ").size();
+        await().atMost(PATIENCE).until(() -> sent("round ").size() >= before + 5);
+        producer.getOutputStream().write('\n');
+        producer.getOutputStream().flush();
+        await().atMost(PATIENCE).until(() -> !sent("over").isEmpty());
+
+        int rounds = sent("round ").size();
+        for (String log : List.of("push.log", "simple.log")) {
+            await().atMost(PATIENCE)
+                    .until(() -> lastSteps(log).values().stream()
+                                    .filter(last -> last == rounds)
+                                    .count()
+                            == GROUPS);
+        }
+        List<String> expected = sent("expect ");
+        await().atMost(PATIENCE).until(() -> received().containsAll(expected));
+        await().atMost(PATIENCE).ignoreExceptions().until(() -> openTransactions() == 0);
+        List<String> received = received();
+        received.removeAll(sent("perhaps "));
+        assertThat(received).containsExactlyInAnyOrderElementsOf(expected);
+    }
+
+    /** What the producer printed after that word. */
+    private static List<String> sent(String word) throws IOException {
+        return node.lines("rounds.log").stream()
+                .filter(line -> line.startsWith(word))
+                .map(line -> line.substring(word.length()))
+                .toList();
+    }
+
+    /** Of each message group the last number. A message may come again, but none is passed over. */
+    private static Map<String, Integer> lastSteps(String log) throws IOException {
+        Map<String, Integer> last = new HashMap<>();
+        for (String line : node.lines(log)) {
+            String[] words = line.split(" ", 4);
+            int number = Integer.parseInt(words[3]);
+            int before = last.getOrDefault(words[2], 0);
+            assertThat(number).as("%s after %d in %s", line, before, log).isLessThanOrEqualTo(before + 1);
+            last.put(words[2], Math.max(before, number));
+        }
+        return last;
+    }
+
+    /** Reminders and payments; no reminder before its time. */
+    private static List<String> received() throws IOException {
+        List<String> bodies = new ArrayList<>();
+        for (String line : node.lines("others.log")) {
+            String[] words = line.split(" ", 3);
+            if (words[2].startsWith("reminder")) {
+                long dueMillis = Long.parseLong(words[2].split(" ", 2)[1]);
+                assertThat(Long.parseLong(words[0])).as(line).isGreaterThanOrEqualTo(dueMillis);
+            }
+            bodies.add(words[2]);
+        }
+        return bodies;
+    }
+
+    private static int openTransactions() throws IOException {
+        return new ObjectMapper()
+                .readTree(cluster.argosy("txn", "list", "-o", "json"))
+                .get("items")
+                .size();
+    }
+}

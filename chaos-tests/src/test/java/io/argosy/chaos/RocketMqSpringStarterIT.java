@@ -1,0 +1,88 @@
+package io.argosy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The sample of docs/guides/spring-boot.md with {@code rocketmq-v5-client-spring-boot-starter}, built and started as the page says.
+ */
+@Timeout(900)
+@ExtendWith(SharedCluster.class)
+@EnabledIfSystemProperty(
+        named = "argosy.long",
+        matches = "true",
+        disabledReason = "SKIPPED: fetches Spring Boot; run it with scripts/verify.sh -Dargosy.long=true")
+class RocketMqSpringStarterIT {
+
+    private static final String BOOT_OF_SAMPLE = "3.5.16";
+
+    @TempDir
+    private Path folder;
+
+    @ParameterizedTest
+    @ValueSource(strings = {BOOT_OF_SAMPLE, "4.2.0"})
+    void theSampleGetsEachKindOfMessage(String boot, TestCluster cluster) throws Exception {
+        copySample(boot);
+        run(cluster, "mvn", "-B", "-q", "package");
+
+        String output = run(
+                cluster,
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                "-Duser.home=" + folder,
+                "-jar",
+                "target/shop-1.jar");
+
+        assertThat(output.lines().filter(line -> line.startsWith("got: ")))
+                .as(output)
+                .containsExactlyInAnyOrder(
+                        "got: plain", "got: fails once", "got: delayed", "got: committed", "got: checked");
+    }
+
+    /** With a topic for each version, so that no run gets the messages of another. */
+    private void copySample(String boot) throws IOException {
+        Path sample = Path.of(TestCluster.required("argosy.home"), "examples/rocketmq-spring");
+        assertThat(sample.resolve("pom.xml")).content().contains(BOOT_OF_SAMPLE);
+        try (Stream<Path> sources = Files.walk(sample.resolve("src"))) {
+            for (Path file : Stream.concat(Stream.of(sample.resolve("pom.xml")), sources.filter(Files::isRegularFile))
+                    .toList()) {
+                Path copy = folder.resolve(sample.relativize(file));
+                Files.createDirectories(copy.getParent());
+                Files.writeString(
+                        copy,
+                        Files.readString(file)
+                                .replace(BOOT_OF_SAMPLE, boot)
+                                .replace("shop-orders", "shop-orders-" + boot.replace('.', '-')));
+            }
+        }
+    }
+
+    /** What it printed; it must succeed. */
+    private String run(TestCluster cluster, String... command) throws Exception {
+        Path printed = Files.createTempFile(folder, "printed", ".txt");
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(printed.toFile());
+        builder.environment().put("ARGOSY_ENDPOINTS", cluster.endpoints());
+        Process process = builder.start();
+        try {
+            int code = process.waitFor();
+            assertThat(code).as(Files.readString(printed)).isZero();
+            return Files.readString(printed);
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package io.argosy.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.client.FaultInjectedClient.Sent;
+import io.argosy.client.sim.StoredLog.Stored;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Whatever has happened to calls and servers, all goes on by itself once that is over: nothing that was under way is
+ * forgotten, nothing has two outcomes, and none is told what is not so.
+ */
+final class ClientFaultRecoveryTest {
+
+    /** An attempt at a silent server, and some more for what waited. */
+    private static final Duration SOON = Duration.ofSeconds(10);
+
+    /** A call that waits for messages gives up after this, if no other replica leads. */
+    private static final Duration LONG_POLLING = Duration.ofSeconds(23);
+
+    private static final int SEEDS = Integer.getInteger("argosy.seeds", 25);
+    private static final int FIRST_SEED = Integer.getInteger("argosy.firstSeed", 1);
+
+    @Test
+    void clientsRecoverAfterFaultsEnd() {
+        for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            try {
+                run(seed);
+            } catch (AssertionError | RuntimeException e) {
+                throw new AssertionError("seed " + seed + " (-Dargosy.seeds=1 -Dargosy.firstSeed=" + seed + ")", e);
+            }
+        }
+    }
+
+    static void run(int seed) {
+        FaultInjectedClient client = new FaultInjectedClient(seed);
+        client.time.pass(Duration.ofSeconds(1));
+
+        client.trouble();
+
+        long over = client.time.nanoTime();
+        assertThat(client.time.awaitWithin(SOON, () -> client.everyQueueTookOneSince(over)))
+                .as("every queue sends again")
+                .isTrue();
+        client.time.pass(Duration.ofSeconds(1));
+        client.stopSending();
+        assertThat(client.time.awaitWithin(client.deliveryTimeout.plusSeconds(1), client.unanswered::isEmpty))
+                .as("every send has an outcome: %s", client.unanswered)
+                .isTrue();
+        requireTrueOutcomes(client);
+        requireEverythingConsumed(client);
+        assertThat(client.time.thrown()).isEmpty();
+    }
+
+    private static void requireTrueOutcomes(FaultInjectedClient client) {
+        for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
+            List<Stored> stored = client.stored(queue);
+            List<String> bodies = stored.stream().map(Stored::body).toList();
+            Set<String> kept = new HashSet<>(bodies);
+            assertThat(kept).as("nothing is stored twice").hasSameSizeAs(bodies);
+            int number = queue;
+            List<String> order = client.sent.stream()
+                    .filter(message -> message.queue == number && kept.contains(message.body))
+                    .map(message -> message.body)
+                    .toList();
+            requireSame("the order of queue " + queue, bodies, order);
+            for (Sent message : client.sent) {
+                if (message.queue == queue) {
+                    requireTrueOutcome(message, stored, kept);
+                }
+            }
+        }
+    }
+
+    private static void requireTrueOutcome(Sent message, List<Stored> stored, Set<String> kept) {
+        assertThat(message.outcomes).as("%s", message).isEqualTo(1);
+        if (message.receipt != null) {
+            assertThat(kept).as("%s", message).contains(message.body);
+            if (message.receipt.queueOffset() >= 0) {
+                assertThat(stored.get((int) message.receipt.queueOffset()).body())
+                        .isEqualTo(message.body);
+            }
+        } else if (!(message.failure instanceof ArgosyException.UnknownOutcome)) {
+            assertThat(kept).as("%s", message).doesNotContain(message.body);
+        }
+    }
+
+    private static void requireEverythingConsumed(FaultInjectedClient client) {
+        Set<String> all = new HashSet<>();
+        for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
+            client.stored(queue).forEach(message -> all.add(message.body()));
+        }
+        client.time.awaitWithin(SOON.plus(LONG_POLLING), () -> client.everyConsumerHas(all.size()));
+        requireAll("push consumer", client.pushed, all);
+        requireAll("simple consumer", client.received, all);
+        for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
+            List<String> bodies =
+                    client.stored(queue).stream().map(Stored::body).toList();
+            requireSame("pull consumer", client.pulled.get(queue), bodies);
+            requireSame("pull consumer with a filter", client.filtered.get(queue), bodies);
+        }
+    }
+
+    /** Thousands of messages would hide the one that matters. */
+    private static void requireSame(String what, List<String> actual, List<String> expected) {
+        int same = 0;
+        while (same < Math.min(actual.size(), expected.size())
+                && actual.get(same).equals(expected.get(same))) {
+            same++;
+        }
+        assertThat(actual.subList(same, Math.min(actual.size(), same + 3)))
+                .as("%s, from message %s on", what, same)
+                .isEqualTo(expected.subList(same, Math.min(expected.size(), same + 3)));
+    }
+
+    private static void requireAll(String who, Set<String> actual, Set<String> expected) {
+        Set<String> missing = new TreeSet<>(expected);
+        missing.removeAll(actual);
+        assertThat(missing.stream().limit(3))
+                .as("%s lacks %s messages", who, missing.size())
+                .isEmpty();
+    }
+}

@@ -1,0 +1,208 @@
+package io.argosy.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.argosy.client.internal.ClientEnvironment;
+import io.argosy.client.sim.SimulatedCluster;
+import io.argosy.client.sim.SimulatedExecutor;
+import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.client.sim.SimulatedNetwork;
+import io.argosy.client.sim.StoredLog.Stored;
+import io.argosy.client.sim.Trouble;
+import io.argosy.client.sim.VirtualTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client with a producer and one consumer of each kind that are busy all the time, in a simulated world of one seed.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
+final class FaultInjectedClient {
+
+    static final String TOPIC = "t";
+    static final int QUEUES = 4;
+    private static final Duration SEND_EVERY = Duration.ofMillis(100);
+    private static final Duration POLL_EVERY = Duration.ofMillis(100);
+
+    final VirtualTime time = new VirtualTime();
+    final Random random;
+    final SimulatedNetwork network;
+    final SimulatedGroup group;
+    final Duration deliveryTimeout;
+    final List<Sent> sent = new ArrayList<>();
+    final Set<Sent> unanswered = new LinkedHashSet<>();
+    private final long[] newestStoredNanos = new long[QUEUES];
+    final List<List<String>> pulled = new ArrayList<>();
+    final List<List<String>> filtered = new ArrayList<>();
+    final Set<String> pushed = new HashSet<>();
+    final Set<String> received = new HashSet<>();
+
+    private final ArgosyClient client;
+    private final Producer producer;
+    private boolean sending = true;
+
+    /** A message and what its sender heard of it. */
+    final class Sent implements SendListener {
+        final int queue;
+        final String body;
+        final long atNanos;
+        int outcomes;
+
+        @Nullable
+        SendReceipt receipt;
+
+        @Nullable
+        ArgosyException failure;
+
+        Sent(int queue, String body, long atNanos) {
+            this.queue = queue;
+            this.body = body;
+            this.atNanos = atNanos;
+        }
+
+        @Override
+        public void stored(SendReceipt given) {
+            receipt = given;
+            newestStoredNanos[queue] = atNanos;
+            outcome();
+        }
+
+        @Override
+        public void failed(ArgosyException why) {
+            failure = why;
+            outcome();
+        }
+
+        /** Some programs send the next message right here. */
+        private void outcome() {
+            outcomes++;
+            unanswered.remove(this);
+            if (sending && random.nextInt(20) == 0) {
+                send(queue, body + "+");
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomes + " outcomes, " + receipt
+                    + ", " + failure;
+        }
+    }
+
+    FaultInjectedClient(long seed) {
+        this.random = new Random(seed);
+        this.network = new SimulatedNetwork(time, random);
+        SimulatedCluster cluster = new SimulatedCluster(network);
+        this.group = cluster.group("g1", 3);
+        cluster.topic(TOPIC, QUEUES);
+        cluster.topic("idle", 1);
+        this.deliveryTimeout = Duration.ofSeconds(5 + random.nextInt(25));
+        this.client = ArgosyClient.builder()
+                .endpoints("g1-1;g1-2;g1-3")
+                .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
+                .surroundings(new ClientEnvironment(time, network, random))
+                .build();
+        time.await(client.link().route(TOPIC, Duration.ofSeconds(10)));
+        this.producer = client.producer()
+                .deliveryTimeout(deliveryTimeout)
+                .buffer(64 << 20, Duration.ZERO)
+                .linger(Duration.ofMillis(random.nextInt(3)))
+                .build();
+        for (int queue = 0; queue < QUEUES; queue++) {
+            pulled.add(new ArrayList<>());
+            filtered.add(new ArrayList<>());
+            sendOn(queue, 0);
+        }
+        pull(client.pullConsumer("pull"), pulled);
+        pull(client.pullConsumer("filtered").filter(Filter.sql("a > 1")), filtered);
+        client.pushConsumer("push")
+                .subscribe(TOPIC)
+                .subscribe("idle")
+                .cache(20 + random.nextInt(100), 100 + random.nextInt(1000))
+                .threads(new SimulatedExecutor(time, () -> random.nextInt(3_000_000)))
+                .listener(message -> {
+                    pushed.add(text(message));
+                    return ConsumeResult.SUCCESS;
+                })
+                .build();
+        receive(client.simpleConsumer("simple")
+                .subscribe(TOPIC)
+                .awaitDuration(Duration.ofSeconds(5))
+                .build());
+    }
+
+    private static String text(ReceivedMessage message) {
+        return new String(message.body(), UTF_8);
+    }
+
+    private void sendOn(int queue, int number) {
+        if (sending) {
+            send(queue, queue + "/" + number);
+            time.after(SEND_EVERY.toNanos(), () -> sendOn(queue, number + 1));
+        }
+    }
+
+    private void send(int queue, String body) {
+        Sent message = new Sent(queue, body, time.nanoTime());
+        sent.add(message);
+        unanswered.add(message);
+        producer.sendAsync(
+                Message.builder(TOPIC, body.getBytes(UTF_8)).queueIndex(queue).build(), message);
+    }
+
+    private void pull(PullConsumer.Builder builder, List<List<String>> into) {
+        PullConsumer consumer = builder.longPolling(Duration.ofSeconds(2)).build();
+        for (int queue = 0; queue < QUEUES; queue++) {
+            consumer.assign(new QueueRef(TOPIC, "g1", queue), 0);
+        }
+        time.every(POLL_EVERY.toNanos(), () -> {
+            List<ReceivedMessage> messages = consumer.poll(Duration.ZERO);
+            while (!messages.isEmpty()) {
+                messages.forEach(message -> into.get(message.queue().queueId()).add(text(message)));
+                messages = consumer.poll(Duration.ZERO);
+            }
+        });
+    }
+
+    private void receive(SimpleConsumer consumer) {
+        consumer.startReceive(32, Duration.ofSeconds(30)).result.whenComplete((messages, failure) -> {
+            if (failure == null) {
+                messages.forEach(message -> received.add(text(message)));
+                consumer.acknowledge(messages);
+            }
+            time.after(POLL_EVERY.toNanos(), () -> receive(consumer));
+        });
+    }
+
+    void trouble() {
+        Trouble.pass(group, Duration.ofSeconds(2 + random.nextInt(12)));
+    }
+
+    /** Whether every queue has taken a message that was sent after the time. */
+    boolean everyQueueTookOneSince(long nanos) {
+        return Arrays.stream(newestStoredNanos).allMatch(newest -> newest >= nanos);
+    }
+
+    boolean everyConsumerHas(int messages) {
+        return pushed.size() == messages
+                && received.size() == messages
+                && pulled.stream().mapToInt(List::size).sum() >= messages
+                && filtered.stream().mapToInt(List::size).sum() >= messages;
+    }
+
+    void stopSending() {
+        sending = false;
+    }
+
+    List<Stored> stored(int queue) {
+        return group.log().queue(TOPIC, queue);
+    }
+}

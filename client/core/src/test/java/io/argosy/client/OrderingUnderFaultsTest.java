@@ -1,0 +1,204 @@
+package io.argosy.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.client.internal.ClientEnvironment;
+import io.argosy.client.sim.SimulatedCluster;
+import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.client.sim.SimulatedNetwork;
+import io.argosy.client.sim.Trouble;
+import io.argosy.client.sim.VirtualTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Messages of a message group stay in order whatever happens to calls, servers and queues, and none is stored twice. In
+ * one world of three the servers are older ones, which take no batches with message groups.
+ */
+final class OrderingUnderFaultsTest {
+
+    private static final int SEEDS = Integer.getInteger("argosy.seeds", Boolean.getBoolean("argosy.long") ? 40 : 15);
+    private static final int FIRST_SEED = Integer.getInteger("argosy.firstSeed", 1);
+    private static final int GROUPS = 7;
+
+    /** An attempt at a silent server, and some more for what waited. */
+    private static final Duration SOON = Duration.ofSeconds(10);
+
+    @Test
+    void messageGroupsStayInOrderAndContinueAfterFaultsEnd() {
+        for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+            try {
+                new World(seed).run();
+            } catch (AssertionError | RuntimeException e) {
+                throw new AssertionError("seed " + seed + " (-Dargosy.seeds=1 -Dargosy.firstSeed=" + seed + ")", e);
+            }
+        }
+    }
+
+    private static final class World {
+        private final VirtualTime time = new VirtualTime();
+        private final Random random;
+        private final SimulatedGroup brokers;
+        private final Duration deliveryTimeout;
+        private final Producer producer;
+        private final List<Sent> sent = new ArrayList<>();
+        private final long[] newestStoredNanos = new long[GROUPS];
+        private final boolean takesBatches;
+        private int unanswered;
+        private boolean sending = true;
+
+        private final class Sent implements SendListener {
+            private final int group;
+            private final String body;
+            private final long atNanos = time.nanoTime();
+            private int outcomes;
+
+            private @Nullable SendReceipt receipt;
+
+            private @Nullable ArgosyException failure;
+
+            Sent(int group, String body) {
+                this.group = group;
+                this.body = body;
+            }
+
+            @Override
+            public void stored(SendReceipt given) {
+                receipt = given;
+                newestStoredNanos[group] = atNanos;
+                outcomes++;
+                unanswered--;
+            }
+
+            @Override
+            public void failed(ArgosyException why) {
+                failure = why;
+                outcomes++;
+                unanswered--;
+            }
+
+            @Override
+            public String toString() {
+                return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomes + " outcomes, "
+                        + receipt + ", " + failure;
+            }
+        }
+
+        World(int seed) {
+            random = new Random(seed);
+            SimulatedNetwork network = new SimulatedNetwork(time, random);
+            SimulatedCluster cluster = new SimulatedCluster(network);
+            brokers = cluster.group("g1", 3);
+            cluster.topic("steps", 3);
+            takesBatches = seed % 3 != 0;
+            if (takesBatches) {
+                time.after(random.nextInt(500_000_000), () -> spread(3));
+            }
+            deliveryTimeout = Duration.ofSeconds(5 + random.nextInt(100));
+            ArgosyClient client = ArgosyClient.builder()
+                    .endpoints("g1-1;g1-2;g1-3")
+                    .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
+                    .surroundings(new ClientEnvironment(time, network, random))
+                    .build();
+            time.await(client.link().route("steps", Duration.ofSeconds(10)));
+            producer = client.producer()
+                    .deliveryTimeout(deliveryTimeout)
+                    .buffer(64 << 20, Duration.ZERO)
+                    .linger(Duration.ofMillis(random.nextInt(3)))
+                    .build();
+            for (int group = 0; group < GROUPS; group++) {
+                sendOn(group, 0);
+            }
+        }
+
+        private void spread(int queues) {
+            brokers.sent().spreadGroupsOver(queues);
+            if (sending) {
+                time.after(random.nextInt(2_000_000_000), () -> spread(1 + random.nextInt(8)));
+            }
+        }
+
+        private void sendOn(int group, int number) {
+            if (sending) {
+                Sent message = new Sent(group, group + "/" + number);
+                sent.add(message);
+                unanswered++;
+                producer.sendAsync(
+                        Message.builder("steps", message.body.getBytes(UTF_8))
+                                .messageGroup("order-" + group)
+                                .build(),
+                        message);
+                time.after(random.nextInt(100_000_000), () -> sendOn(group, number + 1));
+            }
+        }
+
+        void run() {
+            time.pass(Duration.ofSeconds(1));
+            Trouble.pass(brokers, Duration.ofSeconds(2 + random.nextInt(random.nextInt(4) == 0 ? 150 : 12)));
+            long over = time.nanoTime();
+            assertThat(time.awaitWithin(SOON, () -> everyGroupTookOneSince(over)))
+                    .as("every group sends again")
+                    .isTrue();
+            sending = false;
+            assertThat(time.awaitWithin(deliveryTimeout.plusSeconds(1), () -> unanswered == 0))
+                    .as("every send has an outcome")
+                    .isTrue();
+            assertThat(producer.bufferedBytes()).isZero();
+            requireTrueOutcomes();
+            assertThat(brokers.sent().storedInBatches() > 0).isEqualTo(takesBatches);
+            assertThat(time.thrown()).isEmpty();
+        }
+
+        private boolean everyGroupTookOneSince(long nanos) {
+            for (long newest : newestStoredNanos) {
+                if (newest < nanos) {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        private void requireTrueOutcomes() {
+            List<String> bodies = brokers.sent().stored().stream()
+                    .map(message -> message.getBody().toStringUtf8())
+                    .toList();
+            Set<String> kept = new HashSet<>(bodies);
+            assertThat(kept).as("nothing is stored twice").hasSameSizeAs(bodies);
+            Map<String, String> ids = new HashMap<>();
+            brokers.sent()
+                    .stored()
+                    .forEach(message -> ids.put(
+                            message.getSystemProperties().getMessageId(),
+                            message.getBody().toStringUtf8()));
+            Set<String> acknowledged = new HashSet<>();
+            for (Sent message : sent) {
+                assertThat(message.outcomes).as("%s", message).isEqualTo(1);
+                if (message.receipt != null) {
+                    acknowledged.add(message.body);
+                    assertThat(ids).as("%s", message).containsEntry(message.receipt.messageId(), message.body);
+                } else if (!(message.failure instanceof ArgosyException.UnknownOutcome)) {
+                    assertThat(kept).as("%s", message).doesNotContain(message.body);
+                }
+            }
+            for (int group = 0; group < GROUPS; group++) {
+                String prefix = group + "/";
+                assertThat(bodies.stream().filter(body -> body.startsWith(prefix) && acknowledged.contains(body)))
+                        .as("order of group %s", group)
+                        .isEqualTo(sent.stream()
+                                .map(message -> message.body)
+                                .filter(body -> body.startsWith(prefix) && acknowledged.contains(body))
+                                .toList());
+            }
+        }
+    }
+}

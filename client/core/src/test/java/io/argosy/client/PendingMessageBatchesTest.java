@@ -1,0 +1,240 @@
+package io.argosy.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.argosy.client.internal.ClientEnvironment;
+import io.argosy.client.sim.SimulatedCluster;
+import io.argosy.client.sim.SimulatedGroup;
+import io.argosy.client.sim.SimulatedNetwork;
+import io.argosy.client.sim.StoredLog;
+import io.argosy.client.sim.StoredLog.Stored;
+import io.argosy.client.sim.VirtualTime;
+import io.argosy.proto.v1.CallsGrpc;
+import io.argosy.proto.v1.EndTransactionsRequest;
+import io.argosy.proto.v1.EndTransactionsResponse;
+import io.argosy.proto.v1.FailedEnd;
+import io.argosy.proto.v1.TicketRun;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Status;
+import io.argosy.wire.batch.CompactBatch;
+import io.argosy.wire.batch.RecallHandleCodec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Half and delayed messages in compact batches, in virtual time. */
+final class PendingMessageBatchesTest {
+
+    private static final Instant NOW = Instant.ofEpochSecond(1_000_000_000);
+
+    private final VirtualTime time = new VirtualTime();
+    private final SimulatedGroup group;
+    private final Producer producer;
+    private final List<EndTransactionsRequest> ends = new ArrayList<>();
+    private final EndTransactionsResponse.Builder answer =
+            EndTransactionsResponse.newBuilder().setStatus(Status.newBuilder().setCode(Code.OK));
+
+    PendingMessageBatchesTest() {
+        Random random = new Random(1);
+        SimulatedNetwork network = new SimulatedNetwork(time, random);
+        SimulatedCluster cluster = new SimulatedCluster(network);
+        group = cluster.group("g1", 3);
+        group.hosts()
+                .forEach(host -> host.serveOne(CallsGrpc.getEndTransactionsMethod(), request -> {
+                    ends.add(request);
+                    EndTransactionsResponse built = answer.build();
+                    answer.clearFailures();
+                    return built;
+                }));
+        cluster.topic("t", 1);
+        ArgosyClient client = ArgosyClient.builder()
+                .endpoints("g1-1;g1-2;g1-3")
+                .clock(() -> NOW)
+                .surroundings(new ClientEnvironment(time, network, random))
+                .build();
+        time.await(client.link().route("t", Duration.ofSeconds(10)));
+        producer = client.producer().buffer(64 << 20, Duration.ZERO).build();
+    }
+
+    @AfterEach
+    void nothingWasThrownAndNothingIsHeld() {
+        time.pass(Duration.ofSeconds(1));
+        assertThat(time.thrown()).isEmpty();
+        assertThat(producer.bufferedBytes()).isZero();
+    }
+
+    private void raiseLevel() {
+        group.takeBatchVersion2();
+        time.pass(Duration.ofSeconds(6));
+    }
+
+    private static Message.Builder message(String body) {
+        return Message.builder("t", body.getBytes(UTF_8));
+    }
+
+    private List<Stored> inBatches() {
+        return group.log().queue("t", 0);
+    }
+
+    private List<String> singly() {
+        return group.sent().stored().stream()
+                .map(sent -> sent.getBody().toStringUtf8())
+                .toList();
+    }
+
+    private static TicketRun run(long first, int count, boolean commit) {
+        return TicketRun.newBuilder()
+                .setTopicId(StoredLog.TOPIC_ID)
+                .setFirstTicket(first)
+                .setCount(count)
+                .setCommit(commit)
+                .build();
+    }
+
+    @Test
+    void messagesGoSinglyUntilTheGroupSaysThatItTakesTheirBatches() {
+        time.pass(Duration.ofSeconds(6));
+        time.await(producer.sendInTransactionAsync(message("before").build()));
+
+        raiseLevel();
+        time.await(producer.sendInTransactionAsync(message("after").build()));
+
+        assertThat(singly()).containsExactly("before");
+        assertThat(inBatches()).singleElement().satisfies(stored -> {
+            assertThat(stored.body()).isEqualTo("after");
+            assertThat(stored.batch().isPending()).isTrue();
+            assertThat(stored.batch().dueMillis(0)).isEqualTo(CompactBatch.HALF);
+        });
+    }
+
+    @Test
+    void kindsThatComeInTurnFillBatchesOfTheirOwn() {
+        raiseLevel();
+        List<CompletableFuture<?>> sends = new ArrayList<>();
+
+        for (int i = 0; i < 100; i++) {
+            sends.add(producer.sendAsync(message("now").build()));
+            sends.add(producer.sendAsync(
+                    message("later").deliverAfter(Duration.ofMinutes(30)).build()));
+            sends.add(producer.sendInTransactionAsync(message("half").build()));
+        }
+        sends.forEach(time::await);
+
+        assertThat(inBatches()).hasSize(300).extracting(Stored::messageId).doesNotHaveDuplicates();
+        assertThat(inBatches().stream().map(Stored::batch).distinct()).hasSize(6);
+        assertThat(inBatches())
+                .allSatisfy(stored -> assertThat(stored.batch().isPending())
+                        .isEqualTo(!stored.body().equals("now")));
+    }
+
+    @Test
+    void eachDelayedMessageHasItsOwnTimeAndRecallHandle() {
+        raiseLevel();
+        Instant due = NOW.plusSeconds(60);
+
+        List<CompletableFuture<SendReceipt>> sends = IntStream.range(0, 3)
+                .mapToObj(i -> producer.sendAsync(
+                        message("m" + i).deliverAt(due.minusMillis(i)).build()))
+                .toList();
+        SendReceipt last = time.await(sends.get(2));
+
+        Stored stored = inBatches().get(2);
+        assertThat(stored.ordinal()).isEqualTo(1);
+        assertThat(stored.batch().dueMillis(1)).isEqualTo(due.toEpochMilli() - 2);
+        assertThat(last.queueOffset()).isEqualTo(-1);
+        assertThat(last.recallHandle())
+                .contains(RecallHandleCodec.text(
+                        "g1", StoredLog.TOPIC_ID, due.toEpochMilli() - 2, 2, stored.messageId()));
+    }
+
+    @Test
+    void messageThatWouldInvalidateABatchOrBeItsOnlyMessageIsSentIndividually() {
+        raiseLevel();
+
+        List<CompletableFuture<?>> sends = List.of(
+                producer.sendAsync(
+                        message("under way").deliverAt(NOW.plusSeconds(60)).build()),
+                producer.sendAsync(
+                        message("open").deliverAt(NOW.plusSeconds(70)).build()),
+                producer.sendAsync(
+                        message("apart").deliverAt(NOW.plusSeconds(71)).build()),
+                producer.sendAsync(message("over").deliverAt(NOW).build()),
+                producer.sendAsync(message("far").deliverAt(Instant.MAX).build()),
+                producer.sendInTransactionAsync(
+                        message("both").deliverAt(NOW.plusSeconds(70)).build()),
+                producer.sendInTransactionAsync(
+                        message("in order").messageGroup("g").build()));
+        sends.forEach(time::await);
+
+        assertThat(inBatches()).extracting(Stored::body).containsExactly("under way", "open");
+        assertThat(singly()).containsExactlyInAnyOrder("apart", "over", "far", "both", "in order");
+    }
+
+    @Test
+    void commitsThatFollowTheOutcomeOfABatchAreOneRun() {
+        raiseLevel();
+
+        IntStream.range(0, 100)
+                .mapToObj(i -> producer.sendInTransactionAsync(message("m" + i).build())
+                        .thenCompose(Transaction::commitAsync))
+                .toList()
+                .forEach(time::await);
+
+        assertThat(ends).extracting(EndTransactionsRequest::getBrokerGroup).containsOnly("g1");
+        assertThat(ends)
+                .flatExtracting(EndTransactionsRequest::getRunsList)
+                .containsExactlyInAnyOrder(run(0, 1, true), run(1, 99, true));
+    }
+
+    @Test
+    void undecidedTransactionEndIsRetriedIndividually() {
+        raiseLevel();
+        CompletableFuture<?> underWay =
+                producer.sendInTransactionAsync(message("first").build());
+        answer.addFailures(FailedEnd.newBuilder()
+                .setNumber(1)
+                .setStatus(Status.newBuilder().setCode(Code.TOO_MANY_REQUESTS)));
+
+        IntStream.range(0, 3)
+                .mapToObj(i -> producer.sendInTransactionAsync(message("m" + i).build())
+                        .thenCompose(Transaction::commitAsync))
+                .toList()
+                .forEach(time::await);
+        time.await(underWay);
+
+        assertThat(ends)
+                .flatExtracting(EndTransactionsRequest::getRunsList)
+                .containsExactly(run(1, 3, true), run(2, 1, true));
+    }
+
+    @Test
+    void anEndThatFailsFailsAlone() {
+        raiseLevel();
+        CompletableFuture<?> underWay =
+                producer.sendInTransactionAsync(message("first").build());
+        answer.addFailures(FailedEnd.newBuilder()
+                .setNumber(1)
+                .setStatus(Status.newBuilder().setCode(Code.INVALID_TRANSACTION_ID)));
+
+        List<CompletableFuture<Void>> ended = IntStream.range(0, 3)
+                .mapToObj(i -> producer.sendInTransactionAsync(message("m" + i).build())
+                        .thenCompose(transaction -> i < 2 ? transaction.commitAsync() : transaction.rollbackAsync()))
+                .toList();
+        time.await(underWay);
+        time.await(ended.get(0));
+        time.await(ended.get(2));
+
+        assertThat(ends)
+                .flatExtracting(EndTransactionsRequest::getRunsList)
+                .containsExactly(run(1, 2, true), run(3, 1, false));
+        assertThatThrownBy(() -> ArgosyClient.await(ended.get(1))).isInstanceOf(ArgosyException.Refused.class);
+    }
+}

@@ -1,0 +1,266 @@
+package io.argosy.server.remoting;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.MessageType;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.Server;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Frames over real connections to a port that takes gRPC, too. */
+@Timeout(60)
+class RemotingListenerTest {
+
+    private static final RouteSource.BrokerGroup GROUP = new RouteSource.BrokerGroup(
+            "g1",
+            Optional.empty(),
+            1,
+            Optional.of(2),
+            List.of(
+                    new RouteSource.Replica(1, "b1", 10911, "b1:1", true),
+                    new RouteSource.Replica(2, "b2", 10911, "b2:1", true),
+                    new RouteSource.Replica(3, "b3", 10911, "b3:1", false)),
+            Optional.empty());
+
+    private RemotingDispatcher clients;
+    private Server server;
+
+    @BeforeEach
+    void start() throws Exception {
+        RouteSource routes = new RouteSource() {
+            @Override
+            public List<BrokerGroup> groups() {
+                return List.of(GROUP);
+            }
+
+            @Override
+            public List<TopicQueues> places(String topic) {
+                return topic.equals("t") ? List.of(new TopicQueues(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
+            }
+        };
+        clients = new RemotingDispatcher(
+                new RemotingDispatcher.Dependencies(
+                        List.of(),
+                        routes,
+                        () -> Namespaces.NONE,
+                        RemotingAccessControl.ofBrokers(() -> false),
+                        InstantSource.system()),
+                Optional.empty());
+        server = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
+                        ClientLimits.of(32 << 20, 32 << 20, 100),
+                        Optional.of(clients))
+                .build()
+                .start();
+    }
+
+    @AfterEach
+    void stop() {
+        server.shutdownNow();
+    }
+
+    private Socket connect() throws IOException {
+        return new Socket(InetAddress.getLoopbackAddress(), server.getPort());
+    }
+
+    private static byte[] request(boolean binary, int code, int opaque, Map<String, String> fields) {
+        return new RemotingFrame(binary, code, 0, 409, opaque, 0, "", fields, ByteString.EMPTY).encodeHead();
+    }
+
+    private static RemotingFrame answer(Socket socket) throws IOException {
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        byte[] frame = new byte[in.readInt()];
+        in.readFully(frame);
+        ByteBuffer bytes = ByteBuffer.wrap(frame);
+        int second = bytes.getInt();
+        int header = RemotingFrame.headerBytes(second);
+        return RemotingFrame.decode(second, bytes.slice(4, header))
+                .withBody(ByteString.copyFrom(frame, 4 + header, frame.length - 4 - header));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRequestThatComesByteAfterByteIsAnswered(boolean binary) throws Exception {
+        try (Socket socket = connect()) {
+            socket.setTcpNoDelay(true);
+            OutputStream out = socket.getOutputStream();
+            for (byte each : request(binary, 105, 5, Map.of("topic", "t"))) {
+                out.write(each);
+                out.flush();
+            }
+
+            RemotingFrame answer = answer(socket);
+
+            assertThat(answer.code()).isZero();
+            assertThat(answer.opaque()).isEqualTo(5);
+            // The first name leads to the leader, and that of a dead replica to a living one.
+            assertThat(answer.body().toStringUtf8())
+                    .contains(
+                            "{\"brokerAddrs\":{\"0\":\"b2:10911\",\"1\":\"b1:10911\",\"2\":\"b2:10911\",\"3\":\"b2:10911\"},"
+                                    + "\"brokerName\":\"g1\",\"cluster\":\"argosy\"}")
+                    .contains("{\"brokerAddrs\":{\"0\":\"b1:10911\"},\"brokerName\":\"g1/2\"")
+                    .contains("{\"brokerAddrs\":{\"0\":\"b2:10911\"},\"brokerName\":\"g1/3\"")
+                    .contains(
+                            "{\"brokerName\":\"g1\",\"perm\":6,\"readQueueNums\":4,\"writeQueueNums\":4,\"topicSysFlag\":0}")
+                    .contains("{\"brokerName\":\"g1/3\",\"perm\":2,\"readQueueNums\":0,\"writeQueueNums\":4,");
+        }
+    }
+
+    @Test
+    void clientsWithTlsAndWithoutAProtocolByNameAreClassicOnes() throws Exception {
+        SSLContext trusting = SSLContext.getInstance("TLS");
+        trusting.init(null, new TrustManager[] {new TrustsAll()}, new SecureRandom());
+        try (Socket socket =
+                trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), server.getPort())) {
+            socket.getOutputStream().write(request(false, 105, 7, Map.of("topic", "no")));
+
+            RemotingFrame answer = answer(socket);
+
+            assertThat(answer.code()).isEqualTo(RemotingResponseCode.NO_TOPIC);
+            assertThat(answer.remark()).contains("no");
+        }
+    }
+
+    @Test
+    void aRequestThatIsTooLargeIsSkippedAndTheNextOneAnswered() throws Exception {
+        try (Socket socket = connect()) {
+            byte[] head = new RemotingFrame(
+                            true,
+                            310,
+                            0,
+                            409,
+                            1,
+                            0,
+                            "",
+                            Map.of(),
+                            ByteString.copyFrom(new byte[ClientListenerFactory.REQUEST_BYTES_MAX]))
+                    .encodeHead();
+            socket.getOutputStream().write(head);
+            socket.getOutputStream().write(new byte[ClientListenerFactory.REQUEST_BYTES_MAX]);
+            socket.getOutputStream().write(request(true, 9999, 2, Map.of()));
+
+            RemotingFrame refused = answer(socket);
+            RemotingFrame unknown = answer(socket);
+
+            assertThat(refused.opaque()).isEqualTo(1);
+            assertThat(refused.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(unknown.opaque()).isEqualTo(2);
+            assertThat(unknown.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
+        }
+    }
+
+    /** Consumers up to 4.9.8 would go on behind messages that nobody has read. */
+    @Test
+    void anErrorIsNoAnswerToAConsumerThatAsksWhereItGoesOn() throws Exception {
+        Map<String, String> question = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0");
+        try (Socket socket = connect()) {
+            socket.getOutputStream().write(request(true, 14, 2, question));
+            RemotingFrame answer = answer(socket);
+
+            // The client misses the offset, and asks again later.
+            assertThat(answer.code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(answer.fields()).isEmpty();
+
+            // Others would take that for 0.
+            int other = ClientLanguageCodes.number("DOTNET");
+            socket.getOutputStream()
+                    .write(new RemotingFrame(true, 14, other, 409, 3, 0, "", question, ByteString.EMPTY).encodeHead());
+            assertReset(socket);
+        }
+    }
+
+    /** Clients up to 4.9.8 let their requests wait on after any other end. */
+    private static void assertReset(Socket socket) {
+        assertThatThrownBy(() -> socket.getInputStream().read())
+                .isInstanceOf(SocketException.class)
+                .hasMessageContaining("reset");
+    }
+
+    @Test
+    void malformedFrameClosesTheConnection() throws Exception {
+        try (Socket socket = connect()) {
+            socket.getOutputStream().write(new byte[] {0, 0, 0, 9, 0, 0, 0, 5, 'x', 'y', 'z', 'x', 'y'});
+
+            assertReset(socket);
+        }
+    }
+
+    @Test
+    @SuppressWarnings("NullAway") // Nothing is sent.
+    void objectsThatOutliveARequestRetainNoneOfItsContent() {
+        Map<String, String> fields = Map.of(
+                "nsd",
+                "true",
+                "ns",
+                "shop",
+                "more",
+                IntStream.range(0, 9).mapToObj(Integer::toString).collect(Collectors.joining()));
+        RemotingFrame frame =
+                RemotingFrame.request(RemotingSocket.HEARTBEAT, 1, false, fields, ByteString.copyFromUtf8("text"));
+
+        RemotingRequest kept =
+                new RemotingRequest(new RemotingConnection(clients, null, Optional.empty()), frame).detached(why -> {});
+
+        assertThat(kept.frame.body().isEmpty()).isTrue();
+        assertThat(kept.frame.fields()).containsOnlyKeys("nsd", "ns");
+        assertThat(kept.namespace()).isEqualTo("shop");
+    }
+
+    @Test
+    void aNameServerSendsRequestsForBrokersToTheReplicas() throws Exception {
+        try (Socket socket = connect()) {
+            socket.getOutputStream().write(request(true, RemotingSocket.PULL, 1, Map.of()));
+
+            RemotingFrame answer = answer(socket);
+
+            assertThat(answer.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
+            assertThat(answer.remark()).contains("addresses of replicas");
+        }
+    }
+
+    private static final class TrustsAll implements X509TrustManager {
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type) {}
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type) {}
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
+        }
+    }
+}

@@ -1,0 +1,375 @@
+package io.argosy.server.rocketmq;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.HeartbeatRequest;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.SendMessageResponse;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.server.listener.ClientConnection;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What clients of a real port may take up, with budgets of a few messages. */
+final class ClientResourceLimitsTest {
+
+    private static final int BODY_BYTES = 1 << 20;
+    private static final int BUDGET_BYTES = 8 << 20;
+
+    private static final Metadata.Key<String> KEPT_SMALL =
+            Metadata.Key.of("kept-small", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final BlockingQueue<IncomingCall> calls = new LinkedBlockingQueue<>();
+    /** Sizes of what came on streams; -1 when one ended. */
+    private final BlockingQueue<Integer> streamed = new LinkedBlockingQueue<>();
+
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private ClientLimits limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 100);
+    private Server server = start();
+
+    private Server start() {
+        try {
+            ClientPortTls tls =
+                    ClientPortTls.of(SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom()));
+            return ClientListenerFactory.builder(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, limits)
+                    .addService(new ClientGrpcServiceFactory(
+                                    headers -> HeaderAuthResult.OPEN,
+                                    () -> Namespaces.NONE,
+                                    InstantSource.system(),
+                                    System::nanoTime)
+                            .messagingService(calls::add, this::stream))
+                    .build()
+                    .start();
+        } catch (IOException | GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private ServerCall.Listener<ByteString> stream(ServerCall<ByteString, ByteString> call, Metadata headers) {
+        if (headers.containsKey(KEPT_SMALL)) {
+            ClientConnection.of(call).keepSmall();
+        }
+        call.request(10);
+        return new ServerCall.Listener<>() {
+            @Override
+            public void onMessage(ByteString message) {
+                streamed.add(message.size());
+            }
+
+            @Override
+            public void onCancel() {
+                streamed.add(-1);
+            }
+        };
+    }
+
+    private ClientCall<TelemetryCommand, TelemetryCommand> openStream(ManagedChannel channel, Metadata headers) {
+        ClientCall<TelemetryCommand, TelemetryCommand> stream =
+                channel.newCall(MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT);
+        stream.start(new ClientCall.Listener<>() {}, headers);
+        return stream;
+    }
+
+    private static TelemetryCommand command(int bytes) {
+        return TelemetryCommand.newBuilder()
+                .setStatus(io.argosy.proto.v2.Status.newBuilder().setMessage("m".repeat(bytes)))
+                .build();
+    }
+
+    /** Of a stream gRPC itself collects the messages. */
+    @Test
+    void largeMessagesOfStreamsWaitForMemoryAsWell() throws Exception {
+        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
+        ManagedChannel channel = channel();
+        ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
+        stream.sendMessage(command(10));
+        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isLessThan(100);
+        stream.sendMessage(command(BODY_BYTES));
+        stream.sendMessage(command(20));
+        // What comes on one connection is looked at in its order.
+        answerNext(send(channel, 10, 60));
+        assertThat(streamed).isEmpty();
+
+        limits.requests().release(BUDGET_BYTES * 3 / 4);
+
+        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isGreaterThan(BODY_BYTES);
+        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isLessThan(100);
+        assertThat(limits.requests().taken()).isZero();
+    }
+
+    @Test
+    void unfinishedMessageOfAStreamCountsUntilItsClientLeaves() throws Exception {
+        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
+        ManagedChannel channel = channel();
+        ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
+        // Calls that wait for their connection start in any order.
+        stream.sendMessage(command(10));
+        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isLessThan(100);
+        stream.sendMessage(command(BODY_BYTES));
+        answerNext(send(channel, 10, 60));
+
+        stream.cancel("leaves", null);
+        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
+        limits.requests().release(BUDGET_BYTES * 3 / 4);
+
+        await().until(() -> limits.requests().taken() == 0);
+    }
+
+    @Test
+    void aStreamThatIsKeptSmallEndsWithALargeMessage() throws Exception {
+        Metadata small = new Metadata();
+        small.put(KEPT_SMALL, "yes");
+        ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel(), small);
+        stream.sendMessage(command(60_000));
+        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isGreaterThan(60_000);
+
+        stream.sendMessage(command(BODY_BYTES));
+
+        assertThat(streamed.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
+        assertThat(limits.requests().taken()).isZero();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        channels.forEach(ManagedChannel::shutdownNow);
+        assertThat(server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void largeRequestsComeInAsThereIsMemoryForThemAndAllAreAnswered() throws Exception {
+        int sends = 40;
+        List<Future<SendMessageResponse>> answers = new ArrayList<>();
+        for (int i = 0; i < sends; i++) {
+            answers.add(send(channel(), BODY_BYTES, 60));
+        }
+
+        for (int i = 0; i < sends; i++) {
+            IncomingCall call = calls.poll(60, TimeUnit.SECONDS);
+            assertThat(call).isNotNull();
+            assertThat(call.request().size()).isGreaterThan(BODY_BYTES);
+            assertThat(limits.requests().taken()).isBetween((long) BODY_BYTES, (long) BUDGET_BYTES);
+            call.reject(Code.OK, "stored");
+        }
+        for (Future<SendMessageResponse> answer : answers) {
+            assertThat(answer.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.OK);
+        }
+        assertThat(limits.requests().taken()).isZero();
+    }
+
+    @Test
+    void largeRequestThatFindsNoMemoryIsRefusedBeforeItsClientGivesUpAndSmallOnesPass() throws Exception {
+        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
+
+        Future<SendMessageResponse> large = send(channel(), BODY_BYTES, 8);
+        Future<SendMessageResponse> small = send(channel(), 1000, 60);
+
+        answerNext(small);
+        assertThat(large.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(limits.requests().taken()).isEqualTo(BUDGET_BYTES * 3 / 4);
+    }
+
+    @Test
+    void requestBeyondTheLimitIsRefusedAtItsFirstBytes() throws Exception {
+        limits.requests().forceTake(BUDGET_BYTES);
+
+        assertThat(send(channel(), ClientListenerFactory.REQUEST_BYTES_MAX, 60)
+                        .get(60, TimeUnit.SECONDS)
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.MESSAGE_BODY_TOO_LARGE);
+    }
+
+    @Test
+    void clientThatLeavesInTheMiddleOfARequestLeavesNothingBehind() throws Exception {
+        limits.requests().forceTake(BUDGET_BYTES * 3 / 4);
+        ManagedChannel channel = channel();
+        Future<SendMessageResponse> leaving = send(channel, BODY_BYTES, 60);
+        Future<SendMessageResponse> staying = send(channel, BODY_BYTES, 60);
+        // What comes on one connection is looked at in its order.
+        answerNext(send(channel, 10, 60));
+        leaving.cancel(true);
+        answerNext(send(channel, 10, 60));
+
+        limits.requests().release(BUDGET_BYTES * 3 / 4);
+
+        answerNext(staying);
+        assertThat(calls).isEmpty();
+        assertThat(limits.requests().taken()).isZero();
+    }
+
+    private void answerNext(Future<SendMessageResponse> answer) throws Exception {
+        IncomingCall call = calls.poll(60, TimeUnit.SECONDS);
+        assertThat(call).isNotNull();
+        call.reject(Code.OK, "stored");
+        assertThat(answer.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.OK);
+    }
+
+    @Test
+    void answersCountUntilTheirClientHasReadThem() throws Exception {
+        SlowClient slow = new SlowClient();
+        CompletableFuture<Void> read = new CompletableFuture<>();
+        slow.answered.onRead(() -> read.complete(null));
+
+        assertThat(limits.responses().taken()).isGreaterThan(10L * BODY_BYTES);
+        assertThat(limits.requests().taken()).isZero();
+        assertThat(read).isNotDone();
+        slow.call.request(10);
+        read.get(60, TimeUnit.SECONDS);
+        assertThat(slow.end.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.OK);
+        assertThat(limits.responses().taken()).isZero();
+    }
+
+    @Test
+    void callThatIsBrokenOffTakesUpNothing() throws Exception {
+        SlowClient slow = new SlowClient();
+
+        slow.answered.resetStream();
+
+        await().until(() -> limits.responses().taken() == 0);
+        slow.call.request(10);
+        assertThat(slow.end.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.CANCELLED);
+        slow.answered.resetStream();
+        answerNext(send(slow.channel, 10, 60));
+    }
+
+    /** Gets an answer of ten messages and reads none. */
+    private final class SlowClient extends ClientCall.Listener<ReceiveMessageResponse> {
+
+        final ManagedChannel channel = channel();
+        final ClientCall<ReceiveMessageRequest, ReceiveMessageResponse> call =
+                channel.newCall(MessagingServiceGrpc.getReceiveMessageMethod(), CallOptions.DEFAULT);
+        final CompletableFuture<Status> end = new CompletableFuture<>();
+        final IncomingCall answered;
+
+        SlowClient() throws InterruptedException {
+            Metadata headers = new Metadata();
+            headers.put(CLIENT_ID, "slow");
+            call.start(this, headers);
+            call.sendMessage(ReceiveMessageRequest.getDefaultInstance());
+            call.halfClose();
+            answered = Objects.requireNonNull(calls.poll(60, TimeUnit.SECONDS));
+            ByteString message = ReceiveMessageResponse.newBuilder()
+                    .setMessage(Message.newBuilder().setBody(ByteString.copyFrom(new byte[BODY_BYTES])))
+                    .build()
+                    .toByteString();
+            for (int i = 0; i < 10; i++) {
+                answered.next(message);
+            }
+            answered.complete();
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+        }
+    }
+
+    @Test
+    void connectionBeyondTheLimitIsToldWhy() throws Exception {
+        server.shutdownNow();
+        limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 1);
+        server = start();
+        ManagedChannel first = channel();
+        answerNext(send(first, 10, 60));
+
+        for (NettyChannelBuilder builder : List.of(
+                builder().usePlaintext(),
+                builder()
+                        .sslContext(GrpcSslContexts.forClient()
+                                .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                                .build()))) {
+            ManagedChannel refused = builder.build();
+            channels.add(refused);
+            // The first connection is broken off, so that clients with other addresses go there.
+            await().untilAsserted(() -> assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(
+                            refused,
+                            MessagingServiceGrpc.getHeartbeatMethod(),
+                            CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS),
+                            HeartbeatRequest.getDefaultInstance()))
+                    .isInstanceOf(StatusRuntimeException.class)
+                    .hasMessageContaining("UNAVAILABLE")
+                    .hasMessageContaining("its connection limit, 1"));
+        }
+
+        first.shutdownNow();
+        await().until(() -> value("argosy.client.connections") == 0);
+        answerNext(send(channel(), 10, 60));
+    }
+
+    private double value(String gauge) {
+        List<Double> values = new ArrayList<>();
+        limits.describeTo((name, description, value) -> {
+            if (name.equals(gauge)) {
+                values.add(value.getAsDouble());
+            }
+        });
+        assertThat(values).as(gauge).hasSize(1);
+        return values.get(0);
+    }
+
+    private static final Metadata.Key<String> CLIENT_ID =
+            Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER);
+
+    private NettyChannelBuilder builder() {
+        return NettyChannelBuilder.forAddress("127.0.0.1", server.getPort());
+    }
+
+    private ManagedChannel channel() {
+        ManagedChannel channel = builder().usePlaintext().build();
+        channels.add(channel);
+        return channel;
+    }
+
+    private static Future<SendMessageResponse> send(ManagedChannel channel, int bodyBytes, int deadlineSeconds) {
+        Metadata headers = new Metadata();
+        headers.put(CLIENT_ID, "sender");
+        return MessagingServiceGrpc.newFutureStub(channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .withDeadlineAfter(deadlineSeconds, TimeUnit.SECONDS)
+                .sendMessage(SendMessageRequest.newBuilder()
+                        .addMessages(Message.newBuilder().setBody(ByteString.copyFrom(new byte[bodyBytes])))
+                        .build());
+    }
+}

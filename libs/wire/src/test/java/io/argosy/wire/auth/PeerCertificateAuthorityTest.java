@@ -1,0 +1,272 @@
+package io.argosy.wire.auth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.argosy.proto.v1.AuthBeginRequest;
+import io.argosy.proto.v1.AuthBeginResponse;
+import io.argosy.proto.v1.DescribeStoreRequest;
+import io.argosy.proto.v1.DescribeStoreResponse;
+import io.argosy.proto.v1.PeerAuthGrpc;
+import io.argosy.proto.v1.RaftPeerGrpc;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.argosy.wire.tls.CertificateAuthority;
+import io.argosy.wire.tls.PeerFiles;
+import io.argosy.wire.tls.PemCodec;
+import io.argosy.wire.tls.PemFiles;
+import io.argosy.wire.tls.TlsUse;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Servers with certificates of an authority, beside those that make their own, and without them. */
+@Timeout(60)
+class PeerCertificateAuthorityTest {
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+    private static final Duration YEAR = Duration.ofDays(365);
+    private static final Context.Key<SSLSession> SESSION = Context.key("session");
+
+    /** Who signed the certificates that a server and its caller showed each other. */
+    private static final String BOTH_ISSUED = "authority authority";
+
+    @TempDir
+    private Path folder;
+
+    private final List<Server> servers = new ArrayList<>();
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private Path trusted;
+    private CertificateAuthority authority;
+    private int files;
+
+    @BeforeEach
+    void makeAuthority() throws Exception {
+        authority = CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM);
+        trusted = Files.writeString(folder.resolve("authority.pem"), PemCodec.of(authority.certificate()));
+    }
+
+    @AfterEach
+    void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        servers.forEach(Server::shutdownNow);
+    }
+
+    private PeerFiles files(CertificateAuthority.IssuedCertificate issued)
+            throws IOException, GeneralSecurityException {
+        int number = files++;
+        return new PeerFiles(
+                new PemFiles(
+                        Files.writeString(folder.resolve(number + ".pem"), PemCodec.of(issued.certificate())),
+                        Files.writeString(folder.resolve(number + ".key"), PemCodec.of(issued.key()))),
+                trusted);
+    }
+
+    private PeerFiles server() throws IOException, GeneralSecurityException {
+        return files(authority.forServer("broker-1", Instant.now(), YEAR, RANDOM));
+    }
+
+    private static PeerCredentials credentials(Optional<PeerFiles> files, TlsUse use) throws Exception {
+        return PeerCredentials.of(
+                ClusterSecret.of("the right secret, long enough".getBytes(StandardCharsets.UTF_8)), files, use, RANDOM);
+    }
+
+    private PeerCredentials issued(TlsUse use) throws Exception {
+        return credentials(Optional.of(server()), use);
+    }
+
+    private static PeerCredentials marked() throws Exception {
+        return credentials(Optional.empty(), TlsUse.REQUIRED);
+    }
+
+    private static final class Tell extends RaftPeerGrpc.RaftPeerImplBase {
+        @Override
+        public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> answer) {
+            SSLSession session = SESSION.get();
+            try {
+                answer.onNext(DescribeStoreResponse.newBuilder()
+                        .setGroupName(
+                                issuer(session.getLocalCertificates()) + " " + issuer(session.getPeerCertificates()))
+                        .build());
+                answer.onCompleted();
+            } catch (SSLPeerUnverifiedException e) {
+                answer.onError(e);
+            }
+        }
+
+        private static String issuer(Certificate[] chain) {
+            return ((X509Certificate) chain[0])
+                    .getIssuerX500Principal()
+                    .getName()
+                    .replace("CN=", "");
+        }
+    }
+
+    private static final class Sessions implements ServerInterceptor {
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            return Contexts.interceptCall(
+                    Context.current().withValue(SESSION, call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)),
+                    call,
+                    headers,
+                    next);
+        }
+    }
+
+    private int listen(PeerCredentials credentials, String address) throws IOException {
+        NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress(address, 0), 1 << 20);
+        new PeerAuthenticator(credentials, RANDOM, System::nanoTime).guard(builder);
+        Server server =
+                builder.addService(new Tell()).intercept(new Sessions()).build().start();
+        servers.add(server);
+        return server.getPort();
+    }
+
+    private String ask(PeerCredentials caller, PeerCredentials server) throws IOException {
+        return ask(caller, "127.0.0.1", listen(server, "127.0.0.1"));
+    }
+
+    private String ask(PeerCredentials caller, String address, int port) {
+        PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(20));
+        ManagedChannel channel = prover.connect(new InetSocketAddress(address, port), 1 << 20);
+        channels.add(channel);
+        prover.prove(channel).join();
+        return RaftPeerGrpc.newBlockingStub(channel)
+                .describeStore(DescribeStoreRequest.getDefaultInstance())
+                .getGroupName();
+    }
+
+    @Test
+    void serversThatHaveCertificatesOfTheAuthorityShowThem() throws Exception {
+        assertThat(ask(issued(TlsUse.REQUIRED), issued(TlsUse.REQUIRED))).isEqualTo(BOTH_ISSUED);
+        assertThat(ask(issued(TlsUse.PREFERRED), issued(TlsUse.PREFERRED))).isEqualTo(BOTH_ISSUED);
+        assertThat(ask(issued(TlsUse.PREFERRED), issued(TlsUse.REQUIRED))).isEqualTo(BOTH_ISSUED);
+        assertThat(ask(issued(TlsUse.REQUIRED), issued(TlsUse.PREFERRED))).isEqualTo(BOTH_ISSUED);
+    }
+
+    /** In a rolling restart some have them already. */
+    @Test
+    void serversWithoutThemAreUnderstoodWhileThatIsAllowed() throws Exception {
+        assertThat(ask(marked(), issued(TlsUse.PREFERRED))).isEqualTo("argosy argosy");
+        assertThat(ask(issued(TlsUse.PREFERRED), marked())).isEqualTo("argosy argosy");
+    }
+
+    @Test
+    void serversWithoutThemAreRefusedOnceTheyAreRequired() throws Exception {
+        PeerCredentials own = marked();
+        PeerCredentials strict = issued(TlsUse.REQUIRED);
+
+        assertThatThrownBy(() -> ask(strict, own)).hasStackTraceContaining("peer.tlsAuthority");
+        assertThatThrownBy(() -> ask(own, strict)).hasStackTraceContaining("no certificate of this cluster");
+    }
+
+    @Test
+    void certificateMustHaveTheNameThatWasDialed() throws Exception {
+        PeerCredentials strict = issued(TlsUse.REQUIRED);
+        int port = listen(strict, "127.0.0.2");
+
+        assertThatThrownBy(() -> ask(strict, "127.0.0.2", port)).hasStackTraceContaining("127.0.0.2");
+    }
+
+    /** The authority may sign for users as well. */
+    @Test
+    void certificateAloneOpensNothing() throws Exception {
+        PeerCredentials user = PeerCredentials.of(
+                ClusterSecret.of("a wrong secret, long enough".getBytes(StandardCharsets.UTF_8)),
+                Optional.of(files(authority.forUser("shop", Instant.now(), YEAR, RANDOM))),
+                TlsUse.REQUIRED,
+                RANDOM);
+        PeerCredentials server = issued(TlsUse.REQUIRED);
+        List<String> refused = new CopyOnWriteArrayList<>();
+        server.onRejection((address, reason) -> refused.add(reason));
+
+        assertThatThrownBy(() -> ask(user, server)).hasMessageContaining("the cluster secrets of the two sides differ");
+
+        channels.forEach(ManagedChannel::shutdownNow);
+        await().untilAsserted(() ->
+                assertThat(refused).singleElement().asString().contains("it may have a different cluster secret"));
+    }
+
+    /** It is a stranger until it has proved the secret. */
+    @Test
+    void littleIsTakenOfACallerThatHasOnlyACertificate() throws Exception {
+        PeerCredentials caller = issued(TlsUse.REQUIRED);
+        InetSocketAddress server =
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), listen(issued(TlsUse.REQUIRED), "127.0.0.1"));
+        PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(20));
+
+        ManagedChannel unproven = prover.connect(server, 1 << 20);
+        channels.add(unproven);
+        assertThat(sendMuch(unproven)).isEqualTo(Status.Code.UNAVAILABLE);
+
+        ManagedChannel proven = prover.connect(server, 1 << 20);
+        channels.add(proven);
+        prover.prove(proven).join();
+        assertThat(sendMuch(proven)).as("it was read").isEqualTo(Status.Code.INVALID_ARGUMENT);
+    }
+
+    private static Status.Code sendMuch(ManagedChannel channel) {
+        try {
+            AuthBeginResponse answer = PeerAuthGrpc.newBlockingStub(channel)
+                    .begin(AuthBeginRequest.newBuilder()
+                            .setClientNonce(ByteString.copyFrom(new byte[500_000]))
+                            .build());
+            throw new AssertionError(answer);
+        } catch (StatusRuntimeException e) {
+            return e.getStatus().getCode();
+        }
+    }
+
+    @Test
+    void changedFilesAreTakenAndDamagedOnesAreNot() throws Exception {
+        PeerFiles own = server();
+        PeerCredentials changing = credentials(Optional.of(own), TlsUse.REQUIRED);
+        int port = listen(changing, "127.0.0.1");
+        CertificateAuthority next = CertificateAuthority.create("next", Instant.now(), YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate certificate = next.forServer("broker-1", Instant.now(), YEAR, RANDOM);
+
+        Files.writeString(own.own().certificateChain(), PemCodec.of(certificate.certificate()));
+        changing.reload(); // Its key is not there yet.
+        assertThat(ask(issued(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo(BOTH_ISSUED);
+
+        Files.writeString(own.own().key(), PemCodec.of(certificate.key()));
+        Files.writeString(trusted, PemCodec.of(authority.certificate()) + PemCodec.of(next.certificate()));
+        changing.reload();
+        assertThat(ask(issued(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo("next authority");
+    }
+}

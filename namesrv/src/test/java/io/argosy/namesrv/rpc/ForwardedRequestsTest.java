@@ -1,0 +1,234 @@
+package io.argosy.namesrv.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.argosy.proto.v2.AckMessageRequest;
+import io.argosy.proto.v2.AckMessageResponse;
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.MessageQueue;
+import io.argosy.proto.v2.MessagingServiceGrpc;
+import io.argosy.proto.v2.QueryRouteRequest;
+import io.argosy.proto.v2.QueryRouteResponse;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.proto.v2.Resource;
+import io.argosy.proto.v2.Status;
+import io.argosy.server.listener.ClientLimits;
+import io.argosy.server.listener.ClientListenerFactory;
+import io.argosy.server.listener.ClientPortTls;
+import io.argosy.wire.name.Namespaces;
+import io.argosy.wire.protocol.ClientHeaders;
+import io.argosy.wire.route.RouteSource;
+import io.argosy.wire.tls.PeerTls;
+import io.argosy.wire.tls.SelfSignedCertificate;
+import io.argosy.wire.tls.ServerTlsConfig;
+import io.argosy.wire.tls.TlsUse;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What the Rust push consumer does: it receives and acknowledges at the address that it was started with. */
+class ForwardedRequestsTest {
+
+    private static final Metadata.Key<String> CLIENT_ID =
+            Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final List<String> callers = new CopyOnWriteArrayList<>();
+    private final List<AutoCloseable> running = new ArrayList<>();
+    private int deadPort;
+    private volatile boolean accessOn;
+    private volatile boolean brokerHangs;
+    private volatile boolean plaintextTold;
+    private final ClientLimits limits = ClientLimits.of(16 << 20, 16 << 20, 100);
+    private NameServerClientListener plane;
+    private MessagingServiceGrpc.MessagingServiceBlockingStub client;
+
+    /** A broker of two replicas, which refuses plaintext: the one that seems to lead is dead. */
+    @BeforeEach
+    void start() throws Exception {
+        // A socket that is bound but does not listen rejects connections, and keeps other processes off its port.
+        Socket dead = new Socket();
+        running.add(dead);
+        dead.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        deadPort = dead.getLocalPort();
+        SecureRandom random = new SecureRandom();
+        ClientPortTls tlsOnly = ClientPortTls.of(
+                new ServerTlsConfig(Optional.empty(), Optional.empty(), TlsUse.REQUIRED, TlsUse.REQUIRED),
+                PeerTls.of(new byte[32], random),
+                "test",
+                Instant.now(),
+                random);
+        Server broker = ClientListenerFactory.builder(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tlsOnly, limits)
+                .addService(new Broker())
+                .intercept(new ServerInterceptor() {
+                    @Override
+                    public <Q, A> ServerCall.Listener<Q> interceptCall(
+                            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+                        plaintextTold = ClientHeaders.of(headers).plaintext();
+                        callers.add(String.valueOf(headers.get(CLIENT_ID)));
+                        return next.startCall(call, headers);
+                    }
+                })
+                .build()
+                .start();
+        running.add(() -> broker.shutdownNow().awaitTermination(60, TimeUnit.SECONDS));
+        RouteSource.BrokerGroup group = new RouteSource.BrokerGroup(
+                "g1",
+                Optional.empty(),
+                1,
+                Optional.of(1),
+                List.of(replica(1, deadPort), replica(2, broker.getPort())),
+                Optional.empty());
+        InstantSource clock = InstantSource.system();
+        plane = NameServerClientListener.start(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                ClientPortTls.of(SelfSignedCertificate.create("test", clock.instant(), new SecureRandom())),
+                limits,
+                new RouteSource() {
+                    @Override
+                    public List<BrokerGroup> groups() {
+                        return List.of(group);
+                    }
+
+                    @Override
+                    public List<TopicQueues> places(String topic) {
+                        return List.of();
+                    }
+                },
+                () -> Namespaces.NONE,
+                consumers -> Optional.empty(),
+                () -> accessOn,
+                true,
+                clock,
+                System::nanoTime);
+        running.add(plane);
+        ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", plane.port())
+                .usePlaintext()
+                .build();
+        running.add(() -> channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS));
+        Metadata headers = new Metadata();
+        headers.put(CLIENT_ID, "rust@1");
+        client = MessagingServiceGrpc.newBlockingStub(channel)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    private static RouteSource.Replica replica(int id, int port) {
+        return new RouteSource.Replica(id, "127.0.0.1", port, "admin", true);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (int i = running.size() - 1; i >= 0; i--) {
+            running.get(i).close();
+        }
+    }
+
+    private final class Broker extends MessagingServiceGrpc.MessagingServiceImplBase {
+
+        @Override
+        public void receiveMessage(ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> answers) {
+            IntStream.range(0, request.getBatchSize())
+                    .forEach(i -> answers.onNext(ReceiveMessageResponse.newBuilder()
+                            .setMessage(Message.newBuilder()
+                                    .setTopic(request.getMessageQueue().getTopic()))
+                            .build()));
+            answers.onCompleted();
+        }
+
+        @Override
+        public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> answers) {
+            if (brokerHangs) {
+                return;
+            }
+            answers.onNext(QueryRouteResponse.newBuilder()
+                    .setStatus(Status.newBuilder().setCode(Code.FORBIDDEN))
+                    .build());
+            answers.onCompleted();
+        }
+
+        @Override
+        public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> answers) {
+            answers.onNext(AckMessageResponse.newBuilder()
+                    .setStatus(Status.newBuilder().setCode(Code.OK))
+                    .build());
+            answers.onCompleted();
+        }
+    }
+
+    /** A name server knows no users. */
+    @Test
+    void brokersSayWhoMayKnowWhereATopicIs() {
+        QueryRouteRequest request = QueryRouteRequest.newBuilder()
+                .setTopic(Resource.newBuilder().setName("orders"))
+                .build();
+        assertThat(client.queryRoute(request).getStatus().getCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
+
+        accessOn = true;
+
+        assertThat(client.queryRoute(request).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
+        assertThat(plaintextTold)
+                .as("the route is for a client without TLS, though this server speaks it")
+                .isTrue();
+    }
+
+    /** Else a client without rights would need no more than a short deadline. */
+    @Test
+    void nobodyLearnsWhereATopicIsWhileNoBrokerJudges() {
+        accessOn = true;
+        brokerHangs = true;
+
+        QueryRouteResponse answer = client.withDeadlineAfter(6, TimeUnit.SECONDS)
+                .queryRoute(QueryRouteRequest.newBuilder()
+                        .setTopic(Resource.newBuilder().setName("orders"))
+                        .build());
+
+        assertThat(answer.getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
+        assertThat(callers).as("the broker was asked").containsExactly("rust@1");
+    }
+
+    @Test
+    void receivesAndAcknowledgementsReachABrokerThatLives() {
+        List<ReceiveMessageResponse> received = new ArrayList<>();
+        client.receiveMessage(ReceiveMessageRequest.newBuilder()
+                        .setMessageQueue(MessageQueue.newBuilder()
+                                .setTopic(Resource.newBuilder().setName("orders")))
+                        .setBatchSize(100)
+                        .build())
+                .forEachRemaining(received::add);
+
+        assertThat(received)
+                .hasSize(100)
+                .allSatisfy(answer ->
+                        assertThat(answer.getMessage().getTopic().getName()).isEqualTo("orders"));
+        assertThat(client.ackMessage(AckMessageRequest.getDefaultInstance())
+                        .getStatus()
+                        .getCode())
+                .isEqualTo(Code.OK);
+        assertThat(callers).containsExactly("rust@1", "rust@1");
+        await().until(() -> limits.responses().taken() == 0);
+    }
+}

@@ -1,0 +1,65 @@
+package io.argosy.raft.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.raft.RaftConfig;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.DiskReplicaStore;
+import io.argosy.raft.storage.FaultyDisk;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Calls that reach a replica while it stops. */
+@Tag("R58")
+class RequestsDuringShutdownTest {
+
+    private static final ReplicaId SELF = new ReplicaId(1);
+    private static final InetSocketAddress ADDRESS = InetSocketAddress.createUnresolved("localhost", 1);
+    private static final RaftConfig CONFIG = new RaftConfig(
+            "g",
+            SELF,
+            Map.of(SELF, ADDRESS),
+            ADDRESS,
+            Path.of("/group"),
+            RaftConfig.ElectionTiming.DEFAULT,
+            RaftConfig.ReplicationLimits.DEFAULT,
+            RaftConfig.StorageConfig.DEFAULT);
+
+    /**
+     * R58: a callback may wait for a thread that calls the replica, also a callback which says that the replica has
+     * stopped.
+     */
+    @Test
+    void othersCallTheReplicaWhileItAnswersWhatCameTooLate() throws IOException {
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
+        ReplicaEventLoop replica = new ReplicaEventLoop(
+                CONFIG,
+                disk,
+                DiskReplicaStore.openStepped(disk, CONFIG.dataFolder(), CONFIG.storage(), UUID::randomUUID),
+                new ListMachine(),
+                new MemoryNetwork().transport(SELF),
+                TestEnvironments.of(
+                        System::nanoTime, new SplittableRandom(1), UUID::randomUUID, Thread::new, (code, cause) -> {}),
+                new ReplicaEventLoop.WorkerSignals(() -> {}, () -> {}, () -> {}, () -> {}, Runnable::run));
+        replica.begin();
+        replica.leave();
+        replica.step();
+
+        CompletableFuture<Boolean> othersWereHeard = replica.readIndex().handle((index, refused) -> {
+            CompletableFuture<Boolean> other =
+                    CompletableFuture.supplyAsync(() -> replica.readIndex().isCompletedExceptionally());
+            return other.completeOnTimeout(false, 60, TimeUnit.SECONDS).join();
+        });
+        assertThat(replica.step()).isEqualTo(SteppedWorker.ENDED);
+
+        assertThat(othersWereHeard).isCompletedWithValue(true);
+    }
+}

@@ -1,0 +1,82 @@
+package io.argosy.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Holds the order of the folders of this module (ARCHITECTURE.md): commands stand on what all of them share, and know
+ * few other subjects. Changing it is a design discussion.
+ */
+final class CliArchitectureTest {
+
+    private static final Path SOURCES = Path.of("src/main/java/io/argosy/cli");
+
+    /** Those that all others may know; each knows the ones before it. */
+    private static final List<String> SHARED = List.of("basics", "output", "connection");
+
+    /** The subjects, and which others each of them knows. */
+    private static final Map<String, List<String>> SUBJECTS = Map.ofEntries(
+            Map.entry("topics", List.of()),
+            Map.entry("groups", List.of()),
+            Map.entry("messages", List.of("groups")),
+            Map.entry("dlq", List.of()),
+            Map.entry("backup", List.of()),
+            Map.entry("users", List.of()),
+            Map.entry("config", List.of("topics", "users")),
+            Map.entry("secrets", List.of()),
+            Map.entry("cluster", List.of("users", "secrets", "topics")),
+            Map.entry("support", List.of("config")),
+            Map.entry("profiles", List.of()),
+            Map.entry("servers", List.of("profiles")),
+            Map.entry("monitoring", List.of()));
+
+    private static final Pattern NAMED = Pattern.compile("io\\.argosy\\.cli\\.(\\w+)");
+
+    @Test
+    void packageDependsOnlyOnLowerPackages() throws IOException {
+        List<String> upwards = new ArrayList<>();
+        int seen = 0;
+        for (Path file : sources()) {
+            String folder = SOURCES.relativize(file).getName(0).toString();
+            Matcher named = NAMED.matcher(Files.readString(file));
+            while (named.find()) {
+                seen++;
+                if (!named.group(1).equals(folder) && !below(folder).contains(named.group(1))) {
+                    upwards.add(file.getFileName() + " knows " + named.group());
+                }
+            }
+        }
+
+        assertThat(upwards).isEmpty();
+        assertThat(seen).isGreaterThan(100);
+    }
+
+    /** What starts the program knows all; it is no place for anything else. */
+    private static List<Path> sources() throws IOException {
+        try (Stream<Path> files = Files.walk(SOURCES)) {
+            return files.filter(file -> file.toString().endsWith(".java") && !SOURCES.equals(file.getParent()))
+                    .toList();
+        }
+    }
+
+    private static List<String> below(String folder) {
+        int shared = SHARED.indexOf(folder);
+        if (shared >= 0) {
+            return SHARED.subList(0, shared);
+        }
+        List<String> known = Optional.ofNullable(SUBJECTS.get(folder))
+                .orElseThrow(() -> new AssertionError("a new folder needs a place in this test: " + folder));
+        return Stream.concat(SHARED.stream(), known.stream()).toList();
+    }
+}

@@ -1,0 +1,399 @@
+package io.argosy.cli;
+
+import static java.util.Map.entry;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.ClusterConnectionConfig;
+import io.argosy.admin.health.AlertThreshold;
+import io.argosy.admin.health.HealthIssueKind;
+import io.argosy.admin.health.HealthIssueKind.ConsolePage;
+import io.argosy.cli.connection.ClusterConnectionOptions;
+import io.argosy.console.ConsoleBackend;
+import io.argosy.console.WebConsoleServer;
+import io.argosy.server.ops.HttpServerFactory;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * Each kind of trouble reaches {@code cluster status}, {@code group explain}, the overview, the menu and the alerts.
+ */
+@Timeout(300)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class HealthIssueCoverageTest {
+
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Path ALERTS = Path.of("../../packaging/monitoring/alerts.yaml");
+    private static final String[] ALL = {"shop", "full", "ill", "lost", "split"};
+
+    /** What has each kind in the {@link UnhealthyCluster}. No broker at all goes with no other one. */
+    private static final Map<String, String> THINGS = Map.ofEntries(
+            entry("NO_LEADER", "split"),
+            entry("NO_ROOM", "full/1"),
+            entry("TOPIC_FULL", "payments"),
+            entry("REPLICA_DOWN", "ill/3"),
+            entry("REPLICA_UNASKED", "split/2"),
+            entry("DATA_LOST", "lost/2"),
+            entry("DAMAGE", "ill/1"),
+            entry("NAME_TAKEN", "ill/1"),
+            entry("SECRETS_DIFFER", ""),
+            entry("CLOCK_WRONG", "ill/1"),
+            entry("BROKER_GROUP_FENCED", "ill"),
+            entry("BACKUP_BROKEN", "ill"),
+            entry("BACKUP_GAP", "ill"),
+            entry("BACKUP_LAGS", "ill"),
+            entry("DISK_SLOW", "ill/2"),
+            entry("ADDRESS_UNREACHABLE", "shop/2"),
+            entry("FIFO_TOPIC_SPLIT", "steps"),
+            entry("DELAYED_LATE", "ill"),
+            entry("ALL_FAIL", "down"),
+            entry("NO_CONSUMER", "alone"),
+            entry("FEWER", "fewer"),
+            entry("GROWS", "grows"),
+            entry("STANDS", "stands"),
+            entry("REFUSED_FILTER", "refused"),
+            entry("DIFFERENT_FILTERS", "mixed"),
+            entry("DIFFERENT_TOPICS", "mixed"),
+            entry("SAME_CLIENT_ID", "mixed"),
+            entry("DISJOINT_SUBSCRIPTIONS", "mixed"),
+            entry("NOT_KNOWN", "lost"),
+            entry("PARKED", ""),
+            entry("LETTERS_AGAIN", "again"),
+            entry("LETTERS", "letters"),
+            entry("FAILURE", "fails"),
+            entry("FAILING", "fails"),
+            entry("ABSENT_FILTER", "filtered"),
+            entry("LEFT_TOPIC", "left"),
+            entry("STAYS", "stays"),
+            entry("LATE", "late"),
+            entry("SHRINKS", "shrinks"),
+            entry("REPLICA_CATCHES_UP", "ill/2"),
+            entry("REPLICA_LAGS", "ill/2"),
+            entry("TOPIC_AT_RISK", "receipts"),
+            entry("DISK_NEARLY_FULL", "ill/1"),
+            entry("LEADER_CHANGES", "ill"),
+            entry("NAME_SERVER_MISSING", ""),
+            entry("CERTIFICATE_ENDS", ""),
+            entry("CONNECTIONS_FULL", "ill/1"),
+            entry("CLIENT_MEMORY_FULL", "ill/1"),
+            entry("HELD_MEMORY_FULL", "ill/1"),
+            entry("PAUSED", "paused"),
+            entry("LOST_UNREAD", "loses"),
+            entry("DEAD_LETTERS_DELETED", "loses"),
+            entry("DELETED_WITHOUT_GROUP", "invoices"),
+            entry("UNPROTECTED", ""));
+
+    /** Only a question about the one group tells these: lists name it by what follows from them. */
+    private static final Map<String, String> IN_LISTS = Map.of("FEWER", "GROWS", "FAILURE", "FAILING");
+
+    /** These need rates: one look says that the group is late. */
+    private static final Set<String> MEASURED = Set.of("GROWS", "STANDS", "STAYS", "SHRINKS");
+
+    /** Why a kind has no alert. */
+    private static final Map<HealthIssueKind, String> WITHOUT_ALERT = Map.of(
+            HealthIssueKind.NOT_KNOWN, "it is of the one who asks",
+            HealthIssueKind.UNPROTECTED, "it is a choice",
+            HealthIssueKind.FIFO_TOPIC_SPLIT, "no single server has a metric for it",
+            HealthIssueKind.DIFFERENT_FILTERS, "a rolling update causes it, and there is no metric for it",
+            HealthIssueKind.SAME_CLIENT_ID, "there is no metric for it",
+            HealthIssueKind.DISJOINT_SUBSCRIPTIONS, "it is advice",
+            HealthIssueKind.KEEPS, "it is none");
+
+    @TempDir
+    private static Path folder;
+
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final Map<String, String> alerts = new HashMap<>();
+    private UnhealthyCluster cluster;
+
+    /** Of the look after which the console was asked for another one. */
+    private long askedAt;
+
+    @BeforeAll
+    void start() throws IOException {
+        for (String rule : Files.readString(ALERTS).split("- alert: ", -1)) {
+            if (rule.startsWith("Argosy")) {
+                alerts.put(rule.lines().findFirst().orElseThrow(), rule);
+            }
+        }
+        cluster = new UnhealthyCluster(folder, this::limit);
+    }
+
+    /** The first number that the alert compares with. */
+    private double limit(String alert) {
+        Matcher number = Pattern.compile("[<>] (?:on .*\\()?(\\d[\\d.]*)").matcher(requireNonNull(alerts.get(alert)));
+        assertThat(number.find()).as(alert).isTrue();
+        return Double.parseDouble(number.group(1));
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        cluster.close();
+    }
+
+    private Run run(String... words) {
+        List<String> all = new ArrayList<>(List.of(words));
+        all.addAll(cluster.options());
+        return Run.of(all.toArray(String[]::new));
+    }
+
+    private static Set<String> named(JsonNode troubles) {
+        Set<String> named = new TreeSet<>();
+        troubles.forEach(trouble -> named.add(
+                trouble.get("code").asText() + " " + trouble.get("thing").asText()));
+        return named;
+    }
+
+    private static Set<String> listed(boolean oneLook) {
+        Set<String> listed = new TreeSet<>(Set.of("NOT_KNOWN split"));
+        THINGS.forEach((kind, thing) -> {
+            String inList = IN_LISTS.getOrDefault(kind, kind);
+            listed.add((oneLook && MEASURED.contains(inList) ? "LATE" : inList) + " " + thing);
+        });
+        return listed;
+    }
+
+    @Test
+    void eachKindHasItsScene() {
+        assertThat(EnumSet.complementOf(EnumSet.of(HealthIssueKind.NO_BROKER, HealthIssueKind.KEEPS)))
+                .extracting(HealthIssueKind::name)
+                .hasSameElementsAs(THINGS.keySet());
+    }
+
+    @Test
+    void clusterStatusNamesEachTroubleAndNothingElse() throws IOException {
+        cluster.show(ALL);
+
+        Run status = run("cluster", "status", "-o", "json");
+
+        assertThat(named(status.json().get("troubles"))).isEqualTo(listed(true));
+        assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
+        String text = run("cluster", "status").out();
+        for (JsonNode trouble : status.json().get("troubles")) {
+            if (!trouble.get("code").asText().equals("LATE")) {
+                assertThat(text).contains(trouble.get("what").asText());
+            }
+        }
+        assertThat(text).contains("note: consumer group late: The lag is 109 messages", "note: 1 more consumer group");
+    }
+
+    @Test
+    void troublesOfMessagesAndAddressesChangeNoExitCode() throws IOException {
+        cluster.show("shop");
+
+        Run status = run("cluster", "status", "-o", "json");
+
+        assertThat(status.code()).isZero();
+        assertThat(status.json().get("healthy").asBoolean()).isTrue();
+        assertThat(status.json().get("problems")).isEmpty();
+        assertThat(named(status.json().get("troubles"))).contains("PARKED ", "NO_CONSUMER alone");
+    }
+
+    @Test
+    void withoutALeaderNoFigureIsWrong() throws IOException {
+        cluster.show("split");
+
+        JsonNode status = run("cluster", "status", "-o", "json").json();
+        JsonNode parked = run("txn", "list", "-o", "json").json().at("/items/0");
+
+        assertThat(status.at("/groups/0/leaderId").asInt(-1)).isZero();
+        assertThat(named(status.get("troubles"))).contains("PARKED ", "NOT_KNOWN split");
+        assertThat(parked.fieldNames()).toIterable().contains("state").doesNotContain("checks", "nextCheckMillis");
+    }
+
+    @Test
+    void groupExplainNamesEachTroubleOfItsGroup() throws IOException {
+        cluster.show("shop");
+        Map<String, Set<String>> expected = new HashMap<>(Map.of("well", Set.of("KEEPS well")));
+        THINGS.forEach((kind, thing) -> {
+            if (Set.of(ConsolePage.GROUPS, ConsolePage.DEAD)
+                    .contains(HealthIssueKind.valueOf(kind).page())) {
+                // That a group stands still takes a minute to tell.
+                expected.computeIfAbsent(thing, first -> new TreeSet<>())
+                        .add((kind.equals("STANDS") ? "LATE" : kind) + " " + thing);
+            }
+        });
+
+        for (Map.Entry<String, Set<String>> group : expected.entrySet()) {
+            assertThat(explained(group.getKey())).containsAll(group.getValue());
+        }
+        cluster.show("shop", "full");
+        assertThat(explained("late")).containsExactly("LATE late", "TOPIC_FULL payments");
+    }
+
+    @Test
+    void listAndExplanationTellWhenAGroupWillBeLateAndTheListSinceWhenAllFails() throws IOException {
+        cluster.show("shop");
+
+        String table = run("group", "list", "--late=1h").out();
+
+        assertThat(table).contains("LATE AT", "ALL FAIL SINCE").containsPattern("\ngrows .* \\d\\d:\\d\\d");
+        assertThat(table.lines().filter(line -> line.matches("(well|shrinks) .*")))
+                .hasSize(2)
+                .noneMatch(line -> line.matches(".*\\d:\\d\\d.*"));
+        assertThat(run("group", "explain", "grows", "--for=1ms", "--late=1h").out())
+                .containsPattern("At this rate, the consumer group will lag by 1h at [-0-9 ]*\\d\\d:\\d\\d");
+        assertThat(run("group", "explain", "shrinks", "--for=1ms", "--late=1h", "-o", "json")
+                        .json()
+                        .has("lateAt"))
+                .isFalse();
+    }
+
+    private Set<String> explained(String group) throws IOException {
+        return named(
+                run("group", "explain", group, "--for=1ms", "-o", "json").json().get("reasons"));
+    }
+
+    @Test
+    void theOverviewNamesEachTroubleAndTheMenuCountsThem() throws Exception {
+        cluster.show(ALL);
+
+        ParseResult parsed = ArgosyMain.commandLine()
+                .parseArgs(Stream.concat(Stream.of("console"), cluster.options().stream())
+                        .toArray(String[]::new));
+        ClusterConnectionConfig access = ClusterConnectionOptions.of(
+                        parsed.subcommand().commandSpec())
+                .orElseThrow()
+                .access()
+                .unattended();
+        ConsoleBackend commands = ConsoleBackend.of(access);
+        try (WebConsoleServer console = WebConsoleServer.start(
+                HttpServerFactory.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "console"),
+                commands,
+                (user, secret) -> commands,
+                () -> Instant.ofEpochSecond(60 * cluster.looks.get() + 1),
+                new SecureRandom())) {
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(named(overview(console).path("troubles")))
+                            .isEqualTo(listed(false)));
+
+            JsonNode overview = overview(console);
+            Map<String, Integer> marks = new HashMap<>();
+            for (String each : listed(false)) {
+                HealthIssueKind kind = HealthIssueKind.valueOf(each.substring(0, each.indexOf(' ')));
+                if (kind.level().needsAttention()) {
+                    marks.merge(kind.page().name().toLowerCase(Locale.ROOT), 1, Integer::sum);
+                }
+            }
+            assertThat(marks)
+                    .hasSize(ConsolePage.values().length)
+                    .allSatisfy((page, count) -> assertThat(
+                                    overview.at("/marks/" + page + "/count").asInt())
+                            .isEqualTo(count));
+            assertThat(overview.at("/marks/backup/count").asInt()).isEqualTo(4);
+            assertThat(overview.at("/marks/groups/kind").asText()).isEqualTo("wrong");
+            assertThat(overview.at("/marks/transactions/kind").asText()).isEqualTo("late");
+            String words = ask(console, "troubles.js", Optional.empty());
+            assertThat(HealthIssueKind.values())
+                    .allSatisfy(kind -> assertThat(words).contains("\n  " + kind + ": "));
+
+            cluster.show();
+            askedAt = 0;
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(named(overview(console).path("troubles")))
+                            .containsExactly("NO_BROKER "));
+            assertThat(named(run("cluster", "status", "-o", "json").json().get("troubles")))
+                    .containsExactly("NO_BROKER ");
+        }
+    }
+
+    /** After a change, also one that fails, the console looks again at once. */
+    private JsonNode overview(WebConsoleServer console) throws Exception {
+        JsonNode overview = new ObjectMapper().readTree(ask(console, "api/overview", Optional.empty()));
+        if (overview.path("at").asLong() != askedAt) {
+            askedAt = overview.path("at").asLong();
+            ask(console, "api/run", Optional.of("{\"words\": [\"group\", \"resume\"]}"));
+        }
+        return overview;
+    }
+
+    private String ask(WebConsoleServer console, String path, Optional<String> body) throws Exception {
+        String address = console.address("127.0.0.1");
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(address.replaceFirst("\\?.*", path)))
+                .header("X-Argosy-Console", address.replaceFirst(".*token=", ""));
+        body.ifPresent(
+                json -> request.header("Content-Type", "application/json").POST(BodyPublishers.ofString(json)));
+        return http.send(request.build(), BodyHandlers.ofString()).body();
+    }
+
+    @Test
+    void eachTroubleHasChineseWordsWithItsFiguresAndCommands(@TempDir Path scripts) throws Exception {
+        List<JsonNode> troubles = new ArrayList<>();
+        for (String[] scene : List.of(ALL, new String[0])) {
+            cluster.show(scene);
+            run("cluster", "status", "-o", "json").json().get("troubles").forEach(troubles::add);
+        }
+        cluster.show("shop");
+        for (String group : List.of("fails", "filtered", "fewer", "grows", "stays", "shrinks", "late", "well")) {
+            run("group", "explain", group, "--for=1ms", "-o", "json")
+                    .json()
+                    .get("reasons")
+                    .forEach(troubles::add);
+        }
+
+        assertThat(troubles)
+                .extracting(
+                        trouble -> HealthIssueKind.valueOf(trouble.get("code").asText()))
+                .containsAll(EnumSet.complementOf(EnumSet.of(HealthIssueKind.STANDS)));
+        assertThat(HealthIssueTexts.faults(troubles, scripts)).isEmpty();
+    }
+
+    @Test
+    void theFileOfAlertsHasTheLimitsOfTheTroublesAndNoOthers() throws IOException {
+        String file = Files.readString(ALERTS);
+
+        assertThat(Run.of("generate", "alerts").out())
+                .as("argosy generate alerts makes the file")
+                .isEqualTo(file);
+        assertThat(Run.of("generate", "alerts", "--late=5m").out()).isEqualTo(file.replace(") > 900", ") > 300"));
+        assertThat(AlertThreshold.values())
+                .flatExtracting(AlertThreshold::alerts)
+                .isSubsetOf(alerts.keySet());
+    }
+
+    @Test
+    void eachKindHasAnAlertAndEachAlertAKind() {
+        // A standby registers with no name server, so 'cluster status' cannot have an issue for it.
+        Set<String> named = new TreeSet<>(Set.of("ArgosyStandbyLags"));
+        for (HealthIssueKind kind : HealthIssueKind.values()) {
+            assertThat(kind.alerts().isEmpty()).as(kind.name()).isEqualTo(WITHOUT_ALERT.containsKey(kind));
+            named.addAll(kind.alerts());
+        }
+
+        assertThat(named).hasSameElementsAs(alerts.keySet());
+    }
+}

@@ -1,0 +1,77 @@
+package io.argosy.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** What the console's script makes of troubles on a Chinese page. Node.js runs it. */
+final class HealthIssueTexts {
+
+    private static final Path PAGES = Path.of("../console/src/main/resources/io/argosy/console/web");
+
+    private static final String SCRIPT = """
+            import fs from 'node:fs';
+            Object.defineProperty(globalThis, 'navigator', { value: { language: 'zh-CN' } });
+            const { issueTexts, issueTitle } = await import('./troubles.js');
+            console.log(JSON.stringify(JSON.parse(fs.readFileSync('troubles.json')).map(t => [issueTitle(t).join(''), ...issueTexts(t)])));
+            """;
+
+    /** With its arguments: it ends where the sentence goes on. */
+    private static final Pattern COMMAND = Pattern.compile(
+            "(?<=')argosy [^']*(?=')|argosy .*?(?= (?:says|tells|measures|ends|shows|takes) |\"|\\.?$)");
+
+    private HealthIssueTexts() {}
+
+    /** Sentences that are English, lack a figure, or lack a command that the English ones have. */
+    static List<String> faults(List<JsonNode> troubles, Path folder) throws IOException, InterruptedException {
+        JsonNode shown = inChinese(troubles, folder);
+        List<String> faults = new ArrayList<>();
+        for (int i = 0; i < troubles.size(); i++) {
+            JsonNode trouble = troubles.get(i);
+            JsonNode parts = shown.get(i);
+            String chinese =
+                    parts.get(0).asText() + parts.get(1).asText() + parts.get(2).asText();
+            String withQuoted = chinese + parts.path(3).asText();
+            if (!parts.get(1).asText().matches(".*\\p{IsHan}.*")
+                    || chinese.matches(".*(undefined|null|NaN|–|\\b(the|its|of|is)\\b).*")) {
+                faults.add(chinese);
+            }
+            Stream.of(trouble.get("what").asText(), trouble.get("next").asText())
+                    .flatMap(english -> COMMAND.matcher(english).results())
+                    .filter(command -> !withQuoted.contains(command.group()))
+                    .forEach(command -> faults.add(chinese + " lacks " + command.group()));
+        }
+        return faults;
+    }
+
+    private static JsonNode inChinese(List<JsonNode> troubles, Path folder) throws IOException, InterruptedException {
+        assumeTrue(
+                Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
+                        .anyMatch(each -> Files.isExecutable(Path.of(each, "node"))),
+                "SKIPPED: there is no Node.js, so the Chinese words of troubles are not tested");
+        for (String script : List.of("troubles.js", "components.js")) {
+            Files.copy(PAGES.resolve(script), folder.resolve(script));
+        }
+        Files.writeString(folder.resolve("package.json"), "{\"type\": \"module\"}");
+        Files.writeString(folder.resolve("show.js"), SCRIPT);
+        new ObjectMapper().writeValue(folder.resolve("troubles.json").toFile(), troubles);
+        Process node = new ProcessBuilder("node", "--no-warnings", "show.js")
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .start();
+        String said = new String(node.getInputStream().readAllBytes(), UTF_8);
+        assertThat(node.waitFor()).as(said).isZero();
+        return new ObjectMapper().readTree(said);
+    }
+}

@@ -1,0 +1,466 @@
+package io.argosy.cli;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.argosy.proto.v1.AbsentFilter;
+import io.argosy.proto.v1.AdminGrpc;
+import io.argosy.proto.v1.BackupGap;
+import io.argosy.proto.v1.BackupInfo;
+import io.argosy.proto.v1.Catchup;
+import io.argosy.proto.v1.ClientEnd;
+import io.argosy.proto.v1.ClientInfo;
+import io.argosy.proto.v1.ClusterGrpc;
+import io.argosy.proto.v1.DamageReport;
+import io.argosy.proto.v1.DeadLetter;
+import io.argosy.proto.v1.DeletedUnread;
+import io.argosy.proto.v1.DescribeClusterResponse;
+import io.argosy.proto.v1.DescribeGroupRequest;
+import io.argosy.proto.v1.DescribeGroupResponse;
+import io.argosy.proto.v1.DescribeReplicaRequest;
+import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.EncryptionInfo;
+import io.argosy.proto.v1.FailingMessage;
+import io.argosy.proto.v1.FullTopic;
+import io.argosy.proto.v1.GaugeValue;
+import io.argosy.proto.v1.GroupFailure;
+import io.argosy.proto.v1.GroupFigures;
+import io.argosy.proto.v1.GroupTopicFigures;
+import io.argosy.proto.v1.GroupView;
+import io.argosy.proto.v1.ListClientsRequest;
+import io.argosy.proto.v1.ListClientsResponse;
+import io.argosy.proto.v1.ListDeadLettersRequest;
+import io.argosy.proto.v1.ListDeadLettersResponse;
+import io.argosy.proto.v1.ListGroupsRequest;
+import io.argosy.proto.v1.ListGroupsResponse;
+import io.argosy.proto.v1.ListTopicsRequest;
+import io.argosy.proto.v1.ListTopicsResponse;
+import io.argosy.proto.v1.ListTransactionsRequest;
+import io.argosy.proto.v1.ListTransactionsResponse;
+import io.argosy.proto.v1.MemberConflict;
+import io.argosy.proto.v1.MemberInfo;
+import io.argosy.proto.v1.NameServerInfo;
+import io.argosy.proto.v1.PausedGroup;
+import io.argosy.proto.v1.PeerProgress;
+import io.argosy.proto.v1.RefusedFilter;
+import io.argosy.proto.v1.ReplicaView;
+import io.argosy.proto.v1.TopicFigures;
+import io.argosy.proto.v1.TopicInfo;
+import io.argosy.proto.v1.TopicRisk;
+import io.argosy.proto.v1.TopicType;
+import io.argosy.proto.v1.TransactionInfo;
+import io.argosy.wire.auth.ClusterSecret;
+import io.argosy.wire.auth.PeerAuthenticator;
+import io.argosy.wire.grpc.PeerEndpoints;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ServerCalls;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Servers that answer as a cluster would that has every trouble at once. Broker group {@code shop} has the consumer
+ * groups, and well replicas; {@code ill}, {@code lost} and {@code split} have the troubles of replicas.
+ */
+public final class UnhealthyCluster implements AutoCloseable {
+
+    private static final List<String> LIMITED = List.of(
+            "argosy_client_connections",
+            "argosy_client_request_bytes",
+            "argosy_client_answer_bytes",
+            "argosy_working_memory_bytes");
+
+    /** All that its replicas tell. */
+    public static final List<String> GAUGES =
+            gauges(0, alert -> 0).stream().map(GaugeValue::getName).toList();
+
+    private static final long NOW_MILLIS = 1_700_000_000_000L;
+    private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+
+    /** Consumer groups move on with each. */
+    final AtomicLong looks = new AtomicLong();
+
+    private final ToDoubleFunction<String> limits;
+    private final Path secretFile;
+    private final List<Server> servers = new ArrayList<>();
+    private final List<GroupView> groups = new ArrayList<>();
+    private final String endpoints;
+
+    /** Holds a port at which nothing listens. */
+    private final Socket closed = new Socket();
+
+    private volatile List<String> shown = List.of();
+
+    /**
+     * @param limits from which value on an alert comes, by its name: {@code ill} is just beyond each, {@code shop} just
+     *     within
+     */
+    UnhealthyCluster(Path folder, ToDoubleFunction<String> limits) throws IOException {
+        this.limits = limits;
+        secretFile = LoneNamesrv.secret(folder);
+        closed.bind(ANY_PORT);
+        String nowhere = "127.0.0.1:" + closed.getLocalPort();
+        endpoints = start(NettyServerBuilder.forAddress(ANY_PORT)
+                .addService(ServerServiceDefinition.builder(ClusterGrpc.SERVICE_NAME)
+                        .addMethod(
+                                ClusterGrpc.getDescribeClusterMethod(), ServerCalls.asyncUnaryCall((any, answers) -> {
+                                    answers.onNext(DescribeClusterResponse.newBuilder()
+                                            .addAllGroups(groups.stream()
+                                                    .filter(group -> shown.contains(group.getName()))
+                                                    .toList())
+                                            .build());
+                                    answers.onCompleted();
+                                }))
+                        .build()));
+        DescribeReplicaResponse.Builder within = strained(own(1, "LEADER"), 0.99)
+                .addDeletedUnread(DeletedUnread.newBuilder()
+                        .setGroup("loses")
+                        .setTopic("orders")
+                        .setMessages(9))
+                .addDeletedWithoutGroup(
+                        DeletedUnread.newBuilder().setTopic("%DLQ%loses").setMessages(4))
+                .addDeletedWithoutGroup(
+                        DeletedUnread.newBuilder().setTopic("invoices").setMessages(100));
+        group(
+                "shop",
+                1,
+                replica(1, within, this::ofShop),
+                replica(2, own(2, "FOLLOWER"), this::ofShop).setClientAddress(nowhere));
+        group("full", 1, replica(1, full(), UnhealthyCluster::withFifoTopic));
+        group(
+                "ill",
+                1,
+                replica(1, ill(), any -> Optional.empty()),
+                replica(
+                        2,
+                        own(2, "FOLLOWER").setDiskState("SLOW").setCatchup(Catchup.getDefaultInstance()),
+                        any -> Optional.empty()),
+                unasked(3, nowhere).setConnected(false));
+        group(
+                "lost",
+                1,
+                replica(1, own(1, "LEADER"), UnhealthyCluster::withoutTransactions),
+                replica(2, own(2, "UNBORN").setStoreUuid(store(9)), UnhealthyCluster::withoutTransactions));
+        group(
+                "split",
+                1, // The name server does not know yet.
+                replica(1, own(1, "PRE_CANDIDATE").setLeaderId(0), UnhealthyCluster::withoutLeader),
+                unasked(2, nowhere));
+    }
+
+    /** From now on the name server knows these broker groups alone. */
+    void show(String... names) {
+        shown = List.of(names);
+    }
+
+    List<String> options() {
+        return List.of("--endpoints=" + endpoints, "--secret-file=" + secretFile, "--timeout=60s");
+    }
+
+    private String start(NettyServerBuilder builder) throws IOException {
+        Server server = builder.build().start();
+        servers.add(server);
+        return "127.0.0.1:" + server.getPort();
+    }
+
+    private void group(String name, int leader, ReplicaView.Builder... replicas) {
+        GroupView.Builder group = GroupView.newBuilder().setName(name).setLeaderId(leader);
+        List.of(replicas).forEach(group::addReplicas);
+        groups.add(group.build());
+    }
+
+    private ReplicaView.Builder unasked(int id, String adminAddress) {
+        return ReplicaView.newBuilder()
+                .setReplicaId(id)
+                .setClientAddress(endpoints)
+                .setAdminAddress(adminAddress)
+                .setConnected(true);
+    }
+
+    /** @param rest answers other requests; what it leaves out gets an empty answer */
+    private ReplicaView.Builder replica(
+            int id, DescribeReplicaResponse.Builder own, Function<Object, Optional<Message>> rest) throws IOException {
+        DescribeReplicaResponse described = own.build();
+        ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(AdminGrpc.getServiceDescriptor());
+        for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
+            add(
+                    service,
+                    method,
+                    request ->
+                            request instanceof DescribeReplicaRequest ? Optional.of(described) : rest.apply(request));
+        }
+        NettyServerBuilder guarded = PeerEndpoints.listener(ANY_PORT, 4 << 20);
+        new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime).guard(guarded);
+        return unasked(id, start(guarded.addService(service.build())));
+    }
+
+    private static <Q, A> void add(
+            ServerServiceDefinition.Builder service,
+            MethodDescriptor<Q, A> method,
+            Function<Object, Optional<Message>> answer) {
+        Message empty = (Message) ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype();
+        service.addMethod(method, ServerCalls.asyncUnaryCall((request, answers) -> {
+            Message said = answer.apply(request).orElse(empty);
+            if (said.getClass() != empty.getClass()) {
+                answers.onError(Status.UNIMPLEMENTED.asException());
+                return;
+            }
+            @SuppressWarnings("unchecked") // Compared above.
+            A typed = (A) said;
+            answers.onNext(typed);
+            answers.onCompleted();
+        }));
+    }
+
+    /** As an older program: what is no answer to the call stands for "not implemented". */
+    /** The broker group {@code shop} hosts the same FIFO topic. */
+    private static Optional<Message> withFifoTopic(Object request) {
+        return request instanceof ListTopicsRequest
+                ? Optional.of(ListTopicsResponse.newBuilder()
+                        .addTopics(TopicInfo.newBuilder().setName("steps").setType(TopicType.TOPIC_TYPE_FIFO))
+                        .build())
+                : Optional.empty();
+    }
+
+    private static Optional<Message> withoutTransactions(Object request) {
+        return request instanceof ListTransactionsRequest asked ? Optional.of(asked) : Optional.empty();
+    }
+
+    private static Optional<Message> withoutLeader(Object request) {
+        return request instanceof ListTransactionsRequest
+                ? Optional.of(ListTransactionsResponse.newBuilder()
+                        .addTransactions(
+                                TransactionInfo.newBuilder().setParked(true).setWithoutLeader(true))
+                        .build())
+                : Optional.empty();
+    }
+
+    // ---- replicas ----
+
+    private static ByteString store(int id) {
+        return ByteString.copyFromUtf8("store " + id);
+    }
+
+    private static DescribeReplicaResponse.Builder own(int id, String role) {
+        DescribeReplicaResponse.Builder own = DescribeReplicaResponse.newBuilder()
+                .setReplicaId(id)
+                .setRole(role)
+                .setLeaderId(1)
+                .setDiskState("OK")
+                .setStoreUuid(store(id))
+                .setEncryption(EncryptionInfo.newBuilder().setPeersRequired(true));
+        for (int member = 1; member <= 3; member++) {
+            own.addMembers(
+                    MemberInfo.newBuilder().setReplicaId(member).setVoter(true).setStoreUuid(store(member)));
+        }
+        return own;
+    }
+
+    private static DescribeReplicaResponse.Builder full() {
+        return own(1, "LEADER")
+                .setDiskState("FULL")
+                .addFullTopics(FullTopic.newBuilder().setTopic("payments").setGroup("late"))
+                .addTopicsAtRisk(TopicRisk.newBuilder()
+                        .setTopic("payments")
+                        .setConsequence(TopicRisk.Consequence.CONSEQUENCE_BLOCKS_TRIM))
+                .addTopicsAtRisk(TopicRisk.newBuilder()
+                        .setTopic("receipts")
+                        .setLargestTopic("clicks")
+                        .setConsequence(TopicRisk.Consequence.CONSEQUENCE_DELETES_UNREAD));
+    }
+
+    private DescribeReplicaResponse.Builder ill() {
+        DescribeReplicaResponse.Builder own = strained(own(1, "LEADER"), 1.01)
+                .addPeers(PeerProgress.newBuilder().setReplicaId(3).setSilent(true))
+                .addDamage(DamageReport.getDefaultInstance())
+                .setKeptOut("another one has its data")
+                .setRecentLeaderChanges((int) limits.applyAsDouble("ArgosyLeaderChangesOften") + 1)
+                .setOpenToAll(true)
+                .addNameServers(NameServerInfo.newBuilder().setAddress("one:1").setState("UNREACHABLE"))
+                .addNameServers(NameServerInfo.newBuilder()
+                        .setAddress("two:1")
+                        .setState("UNREACHABLE")
+                        .setDetail("UNAUTHENTICATED"));
+        own.getBackupBuilder()
+                .setState(BackupInfo.State.HANDING_OVER)
+                .setDamage("an object is missing")
+                .addGaps(BackupGap.newBuilder().setFromMillis(1).setRecent(true));
+        own.getEncryptionBuilder().setCertificateSeconds(60).setRenewSeconds(-1);
+        return own;
+    }
+
+    /** @param share of each limit */
+    private DescribeReplicaResponse.Builder strained(DescribeReplicaResponse.Builder own, double share) {
+        return own.addAllGauges(gauges(share, limits))
+                .setClockAheadMillis((long) (1000 * share * limits.applyAsDouble("ArgosyClockWrong")))
+                .setBackup(BackupInfo.newBuilder()
+                        .setLagMillis((long) (1000 * share * limits.applyAsDouble("ArgosyBackupLags"))))
+                .setDiskBytes(1_000_000)
+                .setDiskFreeBytes((long) (1_000_000 * limits.applyAsDouble("ArgosyDiskNearlyFull") / share));
+    }
+
+    private static List<GaugeValue> gauges(double share, ToDoubleFunction<String> limits) {
+        List<String> alerts = List.of(
+                "ArgosyConnectionsNearlyFull",
+                "ArgosyClientMemoryFull",
+                "ArgosyClientMemoryFull",
+                "ArgosyHeldMemoryFull");
+        List<GaugeValue> gauges = new ArrayList<>();
+        for (int i = 0; i < LIMITED.size(); i++) {
+            gauges.add(gauge(LIMITED.get(i), "", 1000 * share * limits.applyAsDouble(alerts.get(i))));
+            gauges.add(gauge(LIMITED.get(i) + "_max", "", 1000));
+        }
+        gauges.add(gauge("argosy_raft_follower_lag_seconds", "2", share * limits.applyAsDouble("ArgosyReplicaLags")));
+        gauges.add(
+                gauge("argosy_waiting_overdue_seconds", "", share * limits.applyAsDouble("ArgosyDelayedMessagesLate")));
+        return gauges;
+    }
+
+    private static GaugeValue gauge(String name, String label, double value) {
+        return GaugeValue.newBuilder()
+                .setName(name)
+                .setLabel(label)
+                .setValue(value)
+                .build();
+    }
+
+    // ---- consumer groups, each named after its trouble ----
+
+    private Optional<Message> ofShop(Object request) {
+        if (request instanceof ListGroupsRequest list) {
+            return Optional.of(consumerGroups(list));
+        }
+        if (request instanceof ListTopicsRequest) {
+            ListTopicsResponse.Builder topics = ListTopicsResponse.newBuilder();
+            for (String name : List.of("%DLQ%again", "%DLQ%letters", "%DLQ%well", "orders")) {
+                topics.addTopics(TopicInfo.newBuilder().setName(name))
+                        .addFigures(TopicFigures.newBuilder().setName(name).setMessages(2));
+            }
+            topics.addTopics(TopicInfo.newBuilder().setName("steps").setType(TopicType.TOPIC_TYPE_FIFO))
+                    .addFigures(TopicFigures.newBuilder().setName("steps"));
+            return Optional.of(topics.build());
+        }
+        if (request instanceof ListDeadLettersRequest) {
+            return Optional.of(ListDeadLettersResponse.newBuilder()
+                    .addLetters(DeadLetter.getDefaultInstance())
+                    .build());
+        }
+        if (request instanceof ListTransactionsRequest) {
+            return Optional.of(ListTransactionsResponse.newBuilder()
+                    .addTransactions(TransactionInfo.newBuilder().setParked(true))
+                    .build());
+        }
+        if (request instanceof DescribeGroupRequest group && group.getName().equals("fails")) {
+            return Optional.of(DescribeGroupResponse.newBuilder()
+                    .addFailures(GroupFailure.getDefaultInstance())
+                    .addFailing(FailingMessage.getDefaultInstance())
+                    .build());
+        }
+        if (request instanceof DescribeGroupRequest group && group.getName().equals("filtered")) {
+            return Optional.of(DescribeGroupResponse.newBuilder()
+                    .addAbsentFilters(AbsentFilter.newBuilder().setMessages(5))
+                    .build());
+        }
+        if (request instanceof ListClientsRequest clients && clients.getGroup().equals("fewer")) {
+            return Optional.of(ListClientsResponse.newBuilder()
+                    .addClients(ClientInfo.newBuilder()
+                            .setClientId("killed")
+                            .setGroup("fewer")
+                            .setEnd(ClientEnd.CLIENT_END_SILENCE))
+                    .build());
+        }
+        return Optional.empty();
+    }
+
+    private ListGroupsResponse consumerGroups(ListGroupsRequest request) {
+        long look = looks.incrementAndGet();
+        long moved = 1000 * look;
+        ListGroupsResponse.Builder page = ListGroupsResponse.newBuilder()
+                .setFiguresMillis(NOW_MILLIS + look)
+                .addPaused(PausedGroup.newBuilder().setName("paused").setUntilMillis(NOW_MILLIS + 1));
+        for (GroupFigures.Builder group : List.of(
+                well("%REDRIVE%again").addTopics("%DLQ%again").setLag(1),
+                well("%REDRIVE%well").addTopics("%DLQ%well"),
+                well("again"),
+                late("alone", 5).setClients(0),
+                inTime("down", orders -> orders.setAllFailSinceMillis(NOW_MILLIS - 60_000)),
+                inTime("fails", orders -> orders.setInFlight(5).setFailing(5)),
+                late("fewer", moved).setDone(moved),
+                inTime("filtered", orders -> orders.setAbsentFilters(1)),
+                late("grows", moved).setDone(moved),
+                late("late", 109).setInFlight(109),
+                late("left", 5)
+                        .addByTopic(GroupTopicFigures.newBuilder()
+                                .setTopic("parcels")
+                                .setLag(5)),
+                well("letters"),
+                well("loses"),
+                well("mixed")
+                        .addAllConflicts(Stream.of(
+                                        MemberConflict.Kind.DIFFERENT_FILTERS,
+                                        MemberConflict.Kind.DIFFERENT_TOPICS,
+                                        MemberConflict.Kind.SAME_CLIENT_ID,
+                                        MemberConflict.Kind.DISJOINT_SUBSCRIPTIONS)
+                                .map(kind -> MemberConflict.newBuilder()
+                                        .setKind(kind)
+                                        .setTopic("orders")
+                                        .setClientId("c1")
+                                        .setOtherClientId("c2")
+                                        .build())
+                                .toList()),
+                well("paused"),
+                well("refused").addRefusedFilters(RefusedFilter.newBuilder().setClientId("c")),
+                late("shrinks", 1_000_000_000 - moved).setDone(moved),
+                late("stands", 5),
+                late("stays", 5).setDone(moved),
+                well("well"))) {
+            if (group.getName().compareTo(request.getAfter()) > 0) {
+                page.addGroups(group.getName()).addFigures(group);
+            }
+        }
+        return page.build();
+    }
+
+    private static GroupFigures.Builder well(String name) {
+        return GroupFigures.newBuilder().setName(name).setClients(1);
+    }
+
+    /** With five messages that are too young to be late. */
+    private static GroupFigures.Builder inTime(String name, UnaryOperator<GroupTopicFigures.Builder> trouble) {
+        return well(name)
+                .addByTopic(trouble.apply(GroupTopicFigures.newBuilder()
+                        .setTopic("orders")
+                        .setSubscribed(true)
+                        .setDone(0)
+                        .setLag(5)
+                        .setOldestUnreadMillis(NOW_MILLIS - 3_000)));
+    }
+
+    private GroupFigures.Builder late(String name, long lag) {
+        return well(name)
+                .setLag(lag)
+                .setOldestUnreadMillis(
+                        NOW_MILLIS - 1 - (long) (1000 * limits.applyAsDouble("ArgosyConsumerGroupLags")));
+    }
+
+    @Override
+    public void close() throws IOException {
+        servers.forEach(Server::shutdownNow);
+        closed.close();
+    }
+}

@@ -1,0 +1,485 @@
+package io.argosy.cli.cluster;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.admin.AdminClient;
+import io.argosy.admin.CliExitCodes;
+import io.argosy.admin.CommandFailure;
+import io.argosy.admin.ParallelRequests;
+import io.argosy.admin.change.MembershipOperations;
+import io.argosy.broker.Broker;
+import io.argosy.broker.BrokerConfig;
+import io.argosy.broker.ReplicaAddresses;
+import io.argosy.cli.LoneNamesrv;
+import io.argosy.cli.Run;
+import io.argosy.cli.TestClusters;
+import io.argosy.cli.connection.ClusterConnectionOptions;
+import io.argosy.client.ClusterDescription.Group;
+import io.argosy.embedded.DevPorts;
+import io.argosy.embedded.PortBlockReservation;
+import io.argosy.namesrv.Namesrv;
+import io.argosy.raft.RaftConfig;
+import io.argosy.server.config.HostPort;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/**
+ * What the commands say when a step is forbidden: the reason, and what the operator can do next. What depends
+ * on a moment (a learner that lags, a change under way) is in {@code MembershipRejectionTextsTest} of {@code raft/}.
+ */
+@Timeout(300)
+final class RejectedChangesTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    @TempDir
+    private Path folder;
+
+    private final Map<Integer, Broker> brokers = new HashMap<>();
+    private final PortBlockReservation claim = PortBlockReservation.take(1);
+    private final DevPorts ports = claim.ports();
+    private HostPort fourthClient = ports.namesrvAt(0);
+    private Path secret = Path.of("");
+    private List<HostPort> nameServers = List.of();
+    private Namesrv namesrv;
+
+    @BeforeEach
+    void start() throws Exception {
+        // The name server uses only the first three of its ports in the block.
+        fourthClient = ports.namesrvAt(4);
+        secret = LoneNamesrv.secret(folder);
+        namesrv = LoneNamesrv.start(ports, secret);
+        nameServers = List.of(namesrv.registrationAddress());
+        for (int id = 1; id <= 3; id++) {
+            start(id, ports.addresses());
+        }
+        // The first call between replicas may take longer than a birth waits for it.
+        await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(CompletionException.class)
+                .until(() -> broker(1).node().bootstrap().join() != null);
+        TestClusters.awaitReady(brokers.values(), namesrv);
+    }
+
+    @AfterEach
+    void stop() {
+        brokers.values().forEach(Broker::close);
+        namesrv.close();
+        claim.close();
+    }
+
+    @Test
+    void everyRejectedChangeStatesTheObstacleAndTheNextStep() throws IOException {
+        int leader = awaitLeader();
+        int second = leader % 3 + 1;
+        int third = second % 3 + 1;
+        String nobody = "the group has no replica 9: 'argosy raft status' lists its replicas";
+
+        // Unknown ids.
+        refused(nobody, "promote", "--replica", "9");
+        refused(nobody, "remove", "--replica", "9");
+        refused(nobody, "transfer", "--to", "9");
+        refused(nobody, "priority", "--replica", "9", "--priority", "1");
+        refused("broker group g1 has no replica 9: 'argosy raft status' lists its replicas", "scrub", "--replica", "9");
+        refused(nobody, "replace", "--replica", "9", "--with", "4", "--peer", peer(4));
+        // A replica in its own place, or another voter in it: the group would only have one less.
+        wrong(
+                "replica " + third + " cannot replace itself: set --with to an ID that was never used",
+                "replace",
+                "--replica",
+                "" + third,
+                "--with",
+                "" + third,
+                "--peer",
+                peer(third));
+        refused(
+                "replica " + second + " is already a voter, so it cannot replace replica " + third
+                        + ". Set --with to an ID that was never used. If you only want to finish an interrupted replacement or to reduce the"
+                        + " number of voters, run 'argosy raft remove --replica " + third + "'",
+                "replace",
+                "--replica",
+                "" + third,
+                "--with",
+                "" + second,
+                "--peer",
+                peer(second));
+        // Nothing to do.
+        refused("replica " + second + " is already a voter: no change is needed", "promote", "--replica", "" + second);
+        assertThat(run("transfer", "--to", "" + leader).out()).startsWith("replica " + leader + " is the leader");
+        done("transfer", "--to", "" + leader);
+        // Ids and stores in use.
+        refused(
+                "replica " + second + " is already a member; if its disk is new or was wiped it needs a new id: add it"
+                        + " with a new id, then remove the old id",
+                "add",
+                "--replica",
+                "" + second,
+                "--peer",
+                peer(second));
+        refused(
+                "the process at " + peer(second) + " is replica " + second
+                        + ", not 4: specify the peer address of replica 4",
+                "add",
+                "--replica",
+                "4",
+                "--peer",
+                peer(second));
+        refused(
+                "cannot reach replica 4 at " + peer(4)
+                        + " (no process listens there): check that it is running and that this is its peer address",
+                "add",
+                "--replica",
+                "4",
+                "--peer",
+                peer(4));
+        Run noAddress = run("add", "--replica", "4", "--peer", "4");
+        assertThat(noAddress.code()).isEqualTo(CliExitCodes.USAGE);
+        assertThat(noAddress.err())
+                .isEqualTo("argosy: '4' is not a valid address; use HOST:PORT" + System.lineSeparator());
+        wrong("'0' is not a replica ID: use a number from 1 to 1023", "promote", "--replica", "0");
+        wrong("'5000' is not a replica ID: use a number from 1 to 1023", "add", "--replica", "5000", "--peer", peer(4));
+        wrong(
+                "'1024' is not a replica ID: use a number from 1 to 1023",
+                "replace",
+                "--replica",
+                "1",
+                "--with",
+                "1024",
+                "--peer",
+                peer(4));
+        wrong("'256' is not a priority: use a number from 0 to 255", "priority", "--replica", "1", "--priority", "256");
+        wrong("--rate must be positive", "scrub", "--rate", "0");
+        wrong("--rate must be positive", "scrub", "--rate", "-1");
+
+        // A learner, then one that is gone.
+        start(4, addressesWithFourth());
+        String admin = fourthClient.withPort(fourthClient.port() + 2).toString();
+        refused(
+                admin
+                        + " is the admin port of replica 4, but --peer requires the peer port. The default peer address would be "
+                        + peer(4),
+                "add",
+                "--replica",
+                "4",
+                "--peer",
+                admin);
+        String otherAdmin =
+                requireNonNull(ports.addresses().get(second)).admin().toString();
+        refused(
+                "the server at " + otherAdmin + " is replica " + second
+                        + ", not 4: specify the admin address of replica 4",
+                "add",
+                "--replica",
+                "4",
+                "--peer",
+                peer(4),
+                "--admin",
+                otherAdmin);
+        String closed = ports.namesrvAt(3).toString();
+        refused(
+                "cannot reach replica 4 at the admin address " + closed + ": the admin port " + closed
+                        + " cannot be reached (connection refused); check that the broker is running",
+                "add",
+                "--replica",
+                "4",
+                "--peer",
+                peer(4),
+                "--admin",
+                closed);
+        assertThat(broker(leader).node().status().membership().orElseThrow().members())
+                .hasSize(3);
+        done("add", "--replica", "4", "--peer", peer(4), "--admin", admin);
+        refused(
+                "replica 4 is a learner, and a learner cannot be the leader: promote it first",
+                "transfer",
+                "--to",
+                "4");
+        refused(
+                "replica ID 4 is already used by a member at an address other than " + peer(second)
+                        + ". Choose an ID that was never used, or remove replica " + third
+                        + " with 'argosy raft remove'",
+                "replace",
+                "--replica",
+                "" + third,
+                "--with",
+                "4",
+                "--peer",
+                peer(second));
+        broker(4).close();
+        brokers.remove(4);
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> refused(
+                        "replica 4 does not respond to the leader: start it, or fix the network between them",
+                        "promote",
+                        "--replica",
+                        "4"));
+        // While it waits it says why, and then not again.
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            Run promoted = run("promote", "--replica", "4", "--wait", "3s");
+            assertThat(promoted.code()).isEqualTo(CliExitCodes.REFUSED);
+            assertThat(promoted.err())
+                    .containsOnlyOnce(
+                            "replica 4 does not respond to the leader: start it, or fix the network between them")
+                    .endsWith(
+                            "argosy: the operation timed out and is making no progress; check the replicas with 'argosy raft status'"
+                                    + System.lineSeparator());
+        });
+        done("remove", "--replica", "4");
+        refused(
+                "replica 4 was removed, and ids cannot be reused: add a replica with a new id",
+                "promote",
+                "--replica",
+                "4");
+        refused(
+                "id 4 belonged to a replica that was removed, and ids cannot be reused: configure the new replica"
+                        + " with a new id",
+                "add",
+                "--replica",
+                "4",
+                "--peer",
+                peer(4));
+
+        // The wrong secret, and no name server.
+        Path wrong = Files.writeString(folder.resolve("wrong.secret"), "f".repeat(64));
+        Run run = Run.of("raft", "status", "-e", endpoints(), "--secret-file", wrong.toString());
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.err())
+                .startsWith("argosy: the admin port 127.0.0.1:")
+                .contains(
+                        " does not accept the cluster secret; pass the same secret file that the servers' 'secretFile' setting names");
+        String nowhere = ports.namesrvAt(3).toString();
+        run = Run.of("raft", "status", "-e", nowhere, "--secret-file", secret.toString(), "--timeout", "500ms");
+        assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+        assertThat(run.err())
+                .contains("argosy: cannot connect to " + nowhere
+                        + " (connection refused); check --endpoints, and check that the server is running");
+
+        // With too few voters left, no replica can lead.
+        broker(third).close();
+        brokers.remove(third);
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> refused(
+                        "replica " + third + " does not respond to the leader: start it, or choose another replica",
+                        "transfer",
+                        "--to",
+                        "" + third));
+        // Nor is the leader removed, and it goes on leading. Each is tried for two seconds, so all are tried at once.
+        long term = broker(leader).node().status().term();
+        String tooFew = "only 1 of the 2 voters in the new membership respond, and a commit needs 2: start the"
+                + " others, or first remove the replicas that are permanently lost";
+        sideBySide(
+                () -> refused(tooFew, "remove", "--replica", "" + second),
+                () -> refused(tooFew, "remove", "--replica", "" + leader),
+                () -> assertThatThrownBy(() -> removeAskingAFollowerFirst(leader, second))
+                        .isInstanceOf(CommandFailure.class)
+                        .hasMessage(tooFew));
+        assertThat(broker(leader).node().status().leading()).isTrue();
+        assertThat(broker(leader).node().status().term()).isEqualTo(term);
+
+        // What the leader knows of the one that is gone.
+        assertThat(run("status").out()).containsPattern("(?m)^" + third + " .* UNREACHABLE, silent \\d+\\.\\d s$");
+        JsonNode members = run("status", "-o", "json").json().get("members");
+        for (JsonNode member : members) {
+            boolean gone = member.get("replicaId").asInt() == third;
+            assertThat(member.get("silent").asBoolean()).isEqualTo(gone);
+            assertThat(member.get("caughtUp").asBoolean()).isEqualTo(!gone);
+        }
+        Run cluster = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
+        assertThat(cluster.code()).isEqualTo(CliExitCodes.PARTIAL);
+        assertThat(cluster.out())
+                .containsPattern("replica g1/" + third + " has been unresponsive for \\d+ (second|minute)");
+
+        broker(second).close();
+        brokers.remove(second);
+        await().atMost(PATIENCE).until(() -> run("status").out().contains("leader none"));
+        String lost =
+                "1 of 3 voters respond, 2 needed; start " + Math.min(second, third) + ", " + Math.max(second, third)
+                        + ". Only if too many disks are permanently lost, use 'argosy raft recover' to continue with the"
+                        + " surviving replicas" + System.lineSeparator();
+        Run status = run("status");
+        assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
+        assertThat(status.out()).startsWith("!! no leader: " + lost);
+        Run whole = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
+        assertThat(whole.code()).isEqualTo(CliExitCodes.PARTIAL);
+        assertThat(whole.out()).contains("!! broker group g1 has no leader: " + lost);
+        // Each uses all of its time.
+        List<Run> waited = Run.sideBySide(List.of(
+                () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "-m", "a"),
+                () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "--count", "2"),
+                () -> Run.of(
+                        "raft",
+                        "remove",
+                        "--replica",
+                        "" + second,
+                        "-e",
+                        endpoints(),
+                        "--secret-file",
+                        secret.toString(),
+                        "--timeout",
+                        "3s")));
+        for (Run unsent : waited.subList(0, 2)) {
+            assertThat(unsent.code()).as(unsent.err()).isNotZero();
+            assertThat(unsent.err()).contains("'argosy raft status'");
+        }
+        Run leaderless = waited.get(2);
+        assertThat(leaderless.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+        assertThat(leaderless.err()).isEqualTo("argosy: broker group g1 has no leader: " + lost);
+
+        // One with another secret hides nothing of the others, and the cause is said of that one.
+        start(second, ports.addresses(), wrong);
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            Run mixed = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
+            assertThat(mixed.code()).as(mixed.err()).isEqualTo(CliExitCodes.PARTIAL);
+            assertThat(mixed.out())
+                    .contains("!! replica g1/" + second + ": its cluster secret differs from that of the other servers")
+                    .containsPattern("(?m)^g1/" + leader + " .* OK$")
+                    .containsPattern("(?m)^g1/" + second + " .* \\?$");
+        });
+    }
+
+    @Test
+    void theLastVoterStays() {
+        int leader = awaitLeader();
+        done("remove", "--replica", "" + (leader % 3 + 1));
+        done("remove", "--replica", "" + ((leader + 1) % 3 + 1));
+
+        refused(
+                "replica " + leader + " is the only voter: promote another replica first",
+                "remove",
+                "--replica",
+                "" + leader);
+    }
+
+    /** As a command does that was told that the follower leads. */
+    private void removeAskingAFollowerFirst(int leader, int follower) {
+        Asking command = new Asking();
+        new CommandLine(command)
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .parseArgs("-e", endpoints(), "--secret-file", secret.toString(), "--timeout", "20s");
+        try (AdminClient asking = command.options.admin()) {
+            Group group = asking.groups().get(0);
+            Group stale = new Group(group.name(), group.uuid(), group.term(), Optional.of(follower), group.replicas());
+            MembershipOperations.remove(asking, stale, leader);
+        }
+    }
+
+    private static void sideBySide(Runnable... checks) {
+        assertThat(ParallelRequests.ask(List.of(checks), check -> {
+                    check.run();
+                    return check;
+                }))
+                .map(Supplier::get)
+                .containsExactly(checks);
+    }
+
+    /** A command that has only the options. */
+    @Command
+    private static final class Asking {
+        @Mixin
+        private final ClusterConnectionOptions options = new ClusterConnectionOptions();
+    }
+
+    private void start(int id, SortedMap<Integer, ReplicaAddresses> replicas) {
+        start(id, replicas, secret);
+    }
+
+    private void start(int id, SortedMap<Integer, ReplicaAddresses> replicas, Path secret) {
+        HostPort client = requireNonNull(replicas.get(id)).client();
+        BrokerConfig config = BrokerConfig.local(
+                        id, replicas, client.withPort(0), folder.resolve("broker-" + id), secret, nameServers)
+                .withRaft(new BrokerConfig.Raft(
+                        RaftConfig.ElectionTiming.relaxed(3),
+                        RaftConfig.ReplicationLimits.DEFAULT,
+                        RaftConfig.StorageConfig.DEFAULT));
+        brokers.put(id, Broker.start(config, (exitCode, cause) -> {
+            throw new AssertionError("replica " + id + " failed", cause);
+        }));
+    }
+
+    private Broker broker(int id) {
+        return requireNonNull(brokers.get(id));
+    }
+
+    private SortedMap<Integer, ReplicaAddresses> addressesWithFourth() {
+        SortedMap<Integer, ReplicaAddresses> all = new TreeMap<>(ports.addresses());
+        all.put(
+                4,
+                new ReplicaAddresses(
+                        fourthClient,
+                        fourthClient.withPort(fourthClient.port() + 1),
+                        fourthClient.withPort(fourthClient.port() + 2)));
+        return all;
+    }
+
+    private String peer(int id) {
+        return requireNonNull(addressesWithFourth().get(id)).peer().toString();
+    }
+
+    private String endpoints() {
+        return ports.namesrvAt(0).toString();
+    }
+
+    private int awaitLeader() {
+        await().atMost(PATIENCE)
+                .until(() -> brokers.values().stream()
+                        .anyMatch(broker -> broker.node().status().leading()));
+        await().atMost(PATIENCE).until(() -> run("status").out().matches("(?s).*leader \\d.*"));
+        return brokers.entrySet().stream()
+                .filter(each -> each.getValue().node().status().leading())
+                .findFirst()
+                .orElseThrow()
+                .getKey();
+    }
+
+    private void refused(String message, String... command) {
+        Run run = run(command);
+
+        assertThat(run.err()).isEqualTo("argosy: " + message + System.lineSeparator());
+        assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+        assertThat(run.out()).isEmpty();
+    }
+
+    private void wrong(String message, String... command) {
+        Run run = run(command);
+
+        assertThat(run.err()).contains(message);
+        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
+        assertThat(run.out()).isEmpty();
+    }
+
+    private void done(String... command) {
+        Run run = run(command);
+
+        assertThat(run.code()).as(run.err()).isZero();
+    }
+
+    private Run run(String... command) {
+        List<String> all = new ArrayList<>(List.of("raft"));
+        all.addAll(Arrays.asList(command));
+        all.addAll(List.of("-e", endpoints(), "--secret-file", secret.toString(), "--timeout", "20s"));
+        return Run.of(all.toArray(String[]::new));
+    }
+}

@@ -1,0 +1,151 @@
+package io.argosy.cli.messages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.admin.query.DisplayMessage;
+import io.argosy.admin.query.ExplainMessage;
+import io.argosy.admin.query.MessageDeliveryOutcome;
+import io.argosy.admin.query.MessageWithOutcomes;
+import io.argosy.proto.v1.ExplainMessageResponse;
+import io.argosy.proto.v1.FoundMessage;
+import io.argosy.proto.v1.LifeEvent;
+import io.argosy.proto.v1.MessageFate;
+import io.argosy.proto.v1.MessagePlace;
+import io.argosy.proto.v2.Message;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What a search says of a message. A letter that is sent back comes to all groups of its topic, at another offset. */
+final class MessageDeliveryOutcomeOutputTest {
+
+    private static MessagePlace at(int offset) {
+        return MessagePlace.newBuilder().setTopic("orders").setOffset(offset).build();
+    }
+
+    /** @param states of group {@code billing}, at each place of the message */
+    private static ExplainMessageResponse.Builder life(String... states) {
+        ExplainMessageResponse.Builder life = ExplainMessageResponse.newBuilder();
+        for (int offset = 0; offset < states.length; offset++) {
+            life.addFates(MessageFate.newBuilder()
+                    .setGroup("billing")
+                    .setPlace(at(offset))
+                    .setAttempts(2)
+                    .setState(states[offset]));
+        }
+        return life;
+    }
+
+    private static LifeEvent.Builder step(String group, String what) {
+        return LifeEvent.newBuilder().setGroup(group).setWhat(what).setPlace(at(0));
+    }
+
+    private static MessageDeliveryOutcome only(ExplainMessageResponse.Builder life) {
+        List<MessageDeliveryOutcome> outcomes = MessageDeliveryOutcome.of(life.build());
+        assertThat(outcomes).hasSize(1);
+        return outcomes.get(0);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            DONE UNREAD        | done, and will be redelivered
+            DONE DONE          | done
+            DONE PASSED_OVER   | done
+            DONE UNWANTED      | done
+            DONE IN_WORK       | in flight, was acknowledged before
+            DONE COMES_AGAIN   | failed 2 times, was acknowledged before
+            DONE DEAD_LETTER   | dead letter, was acknowledged before
+            DEAD_LETTER UNREAD | dead letter, and will be redelivered
+            DEAD_LETTER DONE   | done
+            COMES_AGAIN UNREAD | failed 2 times
+            IN_WORK UNREAD     | in flight
+            UNREAD DONE        | done, and will be redelivered
+            UNREAD UNREAD      | not read yet
+            PASSED_OVER UNREAD | not read yet
+            """)
+    void theLetterOfAnotherGroupHidesNothingThatThisOneDid(String states, String told) {
+        MessageDeliveryOutcome outcome = only(life(states.split(" ", -1)).addEvents(step("warehouse", "SENT_BACK")));
+
+        assertThat(outcome.brief()).isEqualTo("billing: " + told);
+    }
+
+    @Test
+    void explainAndJsonSayTheSame() {
+        MessageDeliveryOutcome outcome = only(life("DONE", "UNREAD"));
+
+        assertThat(outcome.sentence()).isEqualTo("acknowledged, and will be redelivered");
+        assertThat(MessageDeliveryOutcome.FIELDS.json(outcome).toString())
+                .contains("\"state\":\"DONE\"", "\"again\":true");
+    }
+
+    @Test
+    void groupThatAlreadyReceivedTheMessageIsNotShownAsUnread() {
+        MessageDeliveryOutcome sentBack = only(life("DEAD_LETTER", "UNREAD").addEvents(step("billing", "SENT_BACK")));
+        MessageDeliveryOutcome wentBack =
+                only(life("UNREAD").addEvents(step("billing", "ACKNOWLEDGED")).addEvents(step("billing", "WENT_BACK")));
+
+        assertThat(sentBack.brief()).isEqualTo("billing: will be redelivered");
+        assertThat(sentBack.sentence())
+                .startsWith("will be redelivered from orders")
+                .endsWith("it was dead-lettered 1 time");
+        assertThat(wentBack.brief()).isEqualTo("billing: will be redelivered, was acknowledged before");
+    }
+
+    @Test
+    void failureIsShownWithItsException() {
+        Message letter = Message.newBuilder()
+                .putUserProperties("DLQ_FAILURE", "no weight")
+                .build();
+        FoundMessage.Builder found =
+                FoundMessage.newBuilder().setTopic("%DLQ%billing").setOffset(0).setMessage(letter.toByteString());
+
+        assertThat(only(life("COMES_AGAIN")
+                                .addEvents(step("billing", "RETURNED").setFailure("no weight")))
+                        .brief())
+                .isEqualTo("billing: failed 2 times (no weight)");
+        assertThat(brief(found)).isEqualTo("a dead letter (no weight)");
+    }
+
+    @Test
+    void aTransactionThatWaitsForAPersonIsCalledParked() {
+        FoundMessage.Builder young =
+                FoundMessage.newBuilder().setStoredMillis(Instant.now().toEpochMilli());
+        FoundMessage.Builder old = FoundMessage.newBuilder()
+                .setStoredMillis(Instant.now().minus(Duration.ofMinutes(8)).toEpochMilli());
+
+        assertThat(brief(young)).isEqualTo("waiting for its transaction to commit");
+        assertThat(brief(old)).isEqualTo("its transaction is parked");
+        assertThat(DisplayMessage.FIELDS.json(shown(old)).path("parked").asBoolean())
+                .isTrue();
+        assertThat(brief(old.clone().setDueMillis(0))).startsWith("scheduled for");
+        assertThat(DisplayMessage.FIELDS.json(shown(old.setOffset(0))).has("parked"))
+                .isFalse();
+    }
+
+    @Test
+    void explainCallsATransactionParkedOnlyWhileItIsKnownToBeOpen() {
+        ExplainMessageResponse.Builder old = life().addEvents(step("", "WAITS_FOR_COMMIT"));
+        ExplainMessageResponse.Builder young = old.clone();
+        young.getEventsBuilder(0).setMillis(Instant.now().toEpochMilli());
+
+        assertThat(new ExplainMessage.Result("g1", old.build()).isParked()).isTrue();
+        assertThat(List.of(
+                        young,
+                        old.clone().setPartial(true),
+                        old.clone().addEvents(step("", "WITHDRAWN")),
+                        old.clone().addEvents(step("", "COMMITTED"))))
+                .noneMatch(life -> new ExplainMessage.Result("g1", life.build()).isParked());
+    }
+
+    private static DisplayMessage shown(FoundMessage.Builder found) {
+        return DisplayMessage.of(found.build(), "g1");
+    }
+
+    private static String brief(FoundMessage.Builder found) {
+        return new MessageWithOutcomes(shown(found), Optional.of(List.of())).brief();
+    }
+}
