@@ -30,6 +30,21 @@ public abstract class LoneRaft implements RaftNode {
             boolean full,
             Optional<Membership> membership,
             List<PeerStatus> peers) {
+        return status(leading, term, leader, firstIndex, lastIndex, lastIndex, logBytes, full, membership, peers);
+    }
+
+    /** @param appliedIndex the index up to which the log is committed and applied */
+    protected static RaftStatus status(
+            boolean leading,
+            long term,
+            Optional<ReplicaId> leader,
+            long firstIndex,
+            long lastIndex,
+            long appliedIndex,
+            long logBytes,
+            boolean full,
+            Optional<Membership> membership,
+            List<PeerStatus> peers) {
         return new RaftStatus(
                 SELF,
                 STORE,
@@ -43,8 +58,8 @@ public abstract class LoneRaft implements RaftNode {
                 firstIndex,
                 lastIndex,
                 lastIndex,
-                lastIndex,
-                lastIndex,
+                appliedIndex,
+                appliedIndex,
                 logBytes,
                 0,
                 peers,

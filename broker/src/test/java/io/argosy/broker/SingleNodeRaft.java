@@ -35,6 +35,7 @@ public final class SingleNodeRaft extends LoneRaft {
     private boolean leading = true;
     private boolean setRejectsWrites;
     private long term = 1;
+    private long inheritedIndex;
     private long firstIndex = 1;
     private Optional<Membership> membership = Optional.empty();
 
@@ -102,6 +103,14 @@ public final class SingleNodeRaft extends LoneRaft {
     public synchronized void lead(boolean yes) {
         leading = yes;
         term++;
+    }
+
+    /** Starts a new term as the leader, with an entry of the previous leader that is applied only by {@link #release}. */
+    public synchronized void takeOverWith(ByteBuffer payload) {
+        lead(true);
+        hold();
+        waiting.add(new Waiting(payload, LogEntry.crcOf(payload), result -> {}));
+        inheritedIndex = lastIndex() + waiting.size();
     }
 
     /** Others belong to the group as well, and do nothing. */
@@ -174,6 +183,7 @@ public final class SingleNodeRaft extends LoneRaft {
                 term,
                 leading ? Optional.of(SELF) : Optional.empty(),
                 firstIndex,
+                Math.max(last, inheritedIndex),
                 last,
                 bytes,
                 setRejectsWrites,

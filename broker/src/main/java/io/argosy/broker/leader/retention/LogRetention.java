@@ -117,6 +117,10 @@ public final class LogRetention {
     private long nextAgeCheckMillis;
     private long releasedAtMillis;
 
+    // The last term in which a check found this replica leading, and the end of its log at the first such check.
+    private long leadingTerm = -1;
+    private long inheritedIndex;
+
     /**
      * Creates the retention logic of one replica.
      *
@@ -197,12 +201,25 @@ public final class LogRetention {
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
         // This log may hold messages that never reached the standby.
         if (status.leading()
+                && hasAppliedEarlierTerms(status)
                 && !proposing
                 && !dropping
                 && !backup.current().mode().isFenced()) {
             proposeTrim(status, share, logBytesMax);
         }
         deletedUnread.scan(status.leading());
+    }
+
+    /**
+     * Returns whether this leader has applied all entries of earlier leaders. Until then, its state is out of date. For
+     * example, saved messages could seem to be in the log too, although one of those entries trims them.
+     */
+    private boolean hasAppliedEarlierTerms(RaftStatus status) {
+        if (status.term() != leadingTerm) {
+            leadingTerm = status.term();
+            inheritedIndex = status.lastIndex();
+        }
+        return status.appliedIndex() >= inheritedIndex;
     }
 
     /**

@@ -20,6 +20,7 @@ import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.ReleasePendingBatch;
 import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.broker.state.command.StorePendingBatch;
+import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.ProgressChange;
@@ -337,6 +338,31 @@ class SavedMessagesTest {
 
         assertThat(messages(1)).isEqualTo(before);
         assertThat(storedRows()).isEqualTo(20);
+    }
+
+    @Test
+    void aNewLeaderKeepsSavedMessagesWhoseTrimItHasNotAppliedYet() {
+        leader.commit(batch(FLOOD, 0, 1, 150_000));
+        leader.commit(batch(FLOOD, 0, 1, 160_000));
+        long index = publish(0, 100);
+        List<TopicBacklog> quiet = SavingLeader.backlogs(leader).stream()
+                .filter(backlog -> backlog.topic().topicId() == QUIET)
+                .toList();
+        leader.copier()
+                .copy(
+                        index,
+                        quiet,
+                        Long.MAX_VALUE,
+                        clearUpTo -> assertThat(clearUpTo).isEqualTo(index));
+        // The new leader's own trim would end before the message, so the saved copy looks unnecessary to it.
+        leader.raft.takeOverWith(new TrimLog(now(), index).encode());
+
+        retention.check();
+        leader.raft.release();
+        checkAfter(Duration.ofSeconds(10));
+
+        assertThat(leader.queues.trimIndex()).isGreaterThanOrEqualTo(index);
+        assertThat(messages(0)).hasSize(1);
     }
 
     @Test
