@@ -128,8 +128,8 @@ public final class RocksStateStore implements StateStore {
     /** The column families that exist. {@link Family#SAVED} may be missing. */
     private final Map<Family, ColumnFamilyHandle> handles = new ConcurrentHashMap<>();
     /**
-     * Keeps a column family from being created during a flush. The flush would omit that family, and could still make
-     * an applied index durable that covers writes to it.
+     * Keeps a column family from being created during a flush or a checkpoint. Either would omit that family, and could
+     * still make an applied index durable that covers writes to it.
      */
     private final Object familyCreation = new Object();
 
@@ -680,7 +680,9 @@ public final class RocksStateStore implements StateStore {
     public long snapshot(Path target) throws IOException {
         guard.enter();
         try (Checkpoint checkpoint = Checkpoint.create(db)) {
-            checkpoint.createCheckpoint(target.toString());
+            synchronized (familyCreation) {
+                checkpoint.createCheckpoint(target.toString());
+            }
         } catch (RocksDBException e) {
             throw ioFailure("cannot write a checkpoint to " + target, e);
         } finally {
