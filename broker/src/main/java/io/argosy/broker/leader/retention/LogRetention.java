@@ -23,6 +23,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
@@ -323,10 +324,12 @@ public final class LogRetention {
         Optional<TrimPlan> plan =
                 bySize > Math.max(byAge, queues.trimIndex()) ? sizeTrim.map(SizeTrim::plan) : Optional.empty();
         long copyBytesMax = Math.min(KEPT_BYTES_MAX, (long) (KEPT_SHARE_MAX * logBytesMax));
+        // The steps below run later. If another leader has changed the state by then, the plan is out of date.
+        BooleanSupplier planIsCurrent = () -> raft.status().term() == status.term();
         LongConsumer trim = upToIndex -> {
             stoppedShort = upToIndex < bounded;
             if (upToIndex > queues.trimIndex() || floorsMove) {
-                propose(now, upToIndex, share);
+                propose(now, upToIndex, share, planIsCurrent);
             } else {
                 proposing = false;
             }
@@ -346,6 +349,7 @@ public final class LogRetention {
                     saved,
                     allocation.backlogs(),
                     topicId -> plan.isEmpty() || plan.get().keepsSaved(topicId),
+                    planIsCurrent,
                     copy);
         } else {
             copy.accept(true);
@@ -385,14 +389,18 @@ public final class LogRetention {
         return new SizeTrim(upToIndex, allocation, plan);
     }
 
-    private void propose(long nowMillis, long upToIndex, double share) {
+    private void propose(long nowMillis, long upToIndex, double share, BooleanSupplier planIsCurrent) {
         proposing = true;
         // Dead-lettering messages before the trim also uses log space. Stop when the log is full, because the remaining
         // space is reserved for acknowledgements and the trim itself.
         lastChance.beforeTrim(
-                attempted.deletedBy(upToIndex, nowMillis),
-                () -> gate.closed().isPresent(),
-                () -> trim(nowMillis, upToIndex, share));
+                attempted.deletedBy(upToIndex, nowMillis), () -> gate.closed().isPresent(), () -> {
+                    if (planIsCurrent.getAsBoolean()) {
+                        trim(nowMillis, upToIndex, share);
+                    } else {
+                        proposing = false;
+                    }
+                });
     }
 
     private void trim(long nowMillis, long upToIndex, double share) {

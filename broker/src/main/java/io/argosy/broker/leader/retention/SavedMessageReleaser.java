@@ -64,12 +64,14 @@ final class SavedMessageReleaser {
      * @param savedQueues the queues with saved messages
      * @param backlogs the topics, measured after {@code savedQueues} was listed
      * @param keepsSaved tests by topic ID whether the topic's unread messages stay saved
+     * @param planIsCurrent whether the term is still the one in which the backlogs were measured
      * @param then called once, on a thread that may read the state store, with whether all releases were applied
      */
     void release(
             List<SavedQueue> savedQueues,
             List<TopicBacklog> backlogs,
             IntPredicate keepsSaved,
+            BooleanSupplier planIsCurrent,
             Consumer<Boolean> then) {
         Map<Integer, TopicBacklog> byTopic = new HashMap<>();
         backlogs.forEach(backlog -> byTopic.put(backlog.topic().topicId(), backlog));
@@ -86,7 +88,7 @@ final class SavedMessageReleaser {
             return;
         }
         releases.sort(Comparator.comparingInt(Release::topicId).thenComparingInt(Release::queueId));
-        lastChance.beforeTrim(unackedIn(releases), logIsFull, () -> propose(releases, then));
+        lastChance.beforeTrim(unackedIn(releases), logIsFull, () -> propose(releases, planIsCurrent, then));
     }
 
     /** Returns the offset of the first saved message to keep. It may lie beyond the saved messages. */
@@ -108,7 +110,11 @@ final class SavedMessageReleaser {
         });
     }
 
-    private void propose(List<Release> releases, Consumer<Boolean> then) {
+    private void propose(List<Release> releases, BooleanSupplier planIsCurrent, Consumer<Boolean> then) {
+        if (!planIsCurrent.getAsBoolean()) {
+            workers.execute(() -> then.accept(false));
+            return;
+        }
         int count = Math.min(QUEUES_PER_COMMAND, releases.size());
         proposals.propose(
                 new ReleaseSavedMessages(clock.millis(), releases.subList(0, count)),
@@ -117,7 +123,7 @@ final class SavedMessageReleaser {
                         log.warn("saved messages were not released, retrying at the next check result={}", outcome);
                         then.accept(false);
                     } else if (count < releases.size()) {
-                        propose(releases.subList(count, releases.size()), then);
+                        propose(releases.subList(count, releases.size()), planIsCurrent, then);
                     } else {
                         then.accept(true);
                     }

@@ -45,6 +45,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,6 +64,7 @@ class SavedMessagesTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private LeaderUnderTest leader = new LeaderUnderTest(store);
+    private Executor beforeDeletion = Runnable::run;
     private LogRetention retention = retention();
     private int sequence;
 
@@ -82,7 +84,7 @@ class SavedMessagesTest {
                 leader.proposals,
                 leader.reserves(capacity, group -> false),
                 new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues, leader.queues::trims, () -> 0),
-                (deleted, full, then) -> then.run(),
+                (deleted, full, then) -> beforeDeletion.execute(then),
                 leader.copier(),
                 RetentionConfig.of(capacity, 10_000),
                 leader.clock);
@@ -338,6 +340,43 @@ class SavedMessagesTest {
 
         assertThat(messages(1)).isEqualTo(before);
         assertThat(storedRows()).isEqualTo(20);
+    }
+
+    private void loseAndRegainLeadershipBeforeEachDeletion() {
+        beforeDeletion = deletion -> {
+            leader.raft.lead(false);
+            leader.raft.lead(true);
+            deletion.run();
+        };
+    }
+
+    @Test
+    void aTrimThatWasPlannedInAnEarlierTermIsPlannedAgain() {
+        leader.commit(batch(FLOOD, 0, 1, 150_000));
+        leader.commit(batch(FLOOD, 0, 1, 160_000));
+        loseAndRegainLeadershipBeforeEachDeletion();
+
+        retention.check();
+        assertThat(leader.queues.trimIndex()).isZero();
+
+        beforeDeletion = Runnable::run;
+        retention.check();
+        assertThat(leader.queues.trimIndex()).isPositive();
+    }
+
+    @Test
+    void aReleaseThatWasPlannedInAnEarlierTermIsPlannedAgain() {
+        publish(0, 100);
+        flood(LOG_BYTES_MAX);
+        assertThat(storedRows()).isOne();
+        loseAndRegainLeadershipBeforeEachDeletion();
+
+        checkAfter(RETENTION.plusHours(1));
+        assertThat(storedRows()).isOne();
+
+        beforeDeletion = Runnable::run;
+        checkAfter(Duration.ofMinutes(1));
+        assertThat(storedRows()).isZero();
     }
 
     @Test
