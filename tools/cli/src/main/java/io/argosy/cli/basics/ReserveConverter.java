@@ -30,7 +30,7 @@ public final class ReserveConverter implements ITypeConverter<Long> {
             return text.equalsIgnoreCase(NONE) ? 0 : SIZE.read(text);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is not valid; use a whole number and a unit (B, KiB, MiB or GiB), up to "
+                    "'" + text + "' is not valid; use a number and a unit (B, KiB, MiB or GiB), up to "
                             + format(TopicLimits.RESERVE_BYTES_MAX) + ", or " + NONE,
                     e);
         }

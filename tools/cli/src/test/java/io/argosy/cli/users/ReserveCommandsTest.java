@@ -110,7 +110,11 @@ final class ReserveCommandsTest {
     @Order(3)
     void aFullReserveRejectsSendsAtOnceAlsoAtANewLeaderUntilTheMessagesAreRead() {
         done("topic create ledger --queues 1 --when-full refuse --reserve 10KiB");
-        done("produce ledger --count 1 --size 10KiB");
+        done("produce ledger --count 1 --size 9KiB");
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(cluster.run("cluster", "status").out())
+                        .contains("topic ledger will reject new messages when its reserve is full"));
+        done("produce ledger --count 1 --size 1KiB");
 
         done("raft transfer");
 
@@ -123,10 +127,10 @@ final class ReserveCommandsTest {
                     .untilAsserted(() -> assertThatThrownBy(() -> producer.send(message))
                             .hasMessageContainingAll("topic ledger rejects new messages", "reserve of 10KiB"));
         }
-        assertThat(done("topic describe ledger -o json").out()).containsPattern("\"maxOffset\" ?: ?1\\b");
+        assertThat(done("topic describe ledger -o json").out()).containsPattern("\"maxOffset\" ?: ?2\\b");
         assertThat(cluster.run("cluster", "status").out()).contains("fill its reserve of 10KiB");
 
-        done("consume ledger --group books --count 1");
+        done("consume ledger --group books --count 2");
 
         await().atMost(PATIENCE).untilAsserted(() -> done("produce ledger -m accepted"));
     }

@@ -81,8 +81,8 @@ public final class UnreadRetentionIssues {
     }
 
     private static HealthIssue atRisk(TopicRisk risk) {
-        String amounts = TextFormatting.size(risk.getUnreadBytes()) + " unread, of "
-                + TextFormatting.size(risk.getShareBytes()) + " that can be protected";
+        String amounts = TextFormatting.size(risk.getUnreadBytes()) + " unread; its share is "
+                + TextFormatting.size(risk.getShareBytes());
         String what = switch (risk.getConsequence()) {
             case CONSEQUENCE_REJECTS_SENDS -> "will reject new messages when its reserve is full (" + amounts + ").";
             case CONSEQUENCE_BLOCKS_TRIM ->
@@ -92,7 +92,13 @@ public final class UnreadRetentionIssues {
                 protection(risk, amounts)
                         + " Without protection, its unread messages are deleted when the log is full.";
         };
-        String largest = risk.getLargestTopic().equals(risk.getTopic()) ? "It also" : "Topic " + risk.getLargestTopic();
+        boolean isLargest = risk.getLargestTopic().equals(risk.getTopic());
+        String largest = isLargest ? "It also" : "Topic " + risk.getLargestTopic();
+        // The backlog of the topic that fills the log is usually larger than the whole pool.
+        String space = isLargest && !risk.getIsProtected()
+                ? ", or raise raft.maxBytes."
+                : ", raise raft.maxBytes, or reserve more space: argosy topic alter --reserve SIZE "
+                        + ShellQuoting.quoteLast(risk.getTopic());
         String consume =
                 risk.getGroup().isEmpty() ? "Start its consumers" : "Start more consumers of " + risk.getGroup();
         String reader = ResourceNames.isDlqTopic(risk.getTopic()) ? "Redrive its dead letters" : consume;
@@ -101,8 +107,7 @@ public final class UnreadRetentionIssues {
                 risk.getTopic(),
                 "topic " + risk.getTopic() + " " + what + " " + largest + " takes the most space in the log ("
                         + TextFormatting.size(risk.getLargestStoredBytes()) + ").",
-                reader + ", raise raft.maxBytes, or reserve more space: argosy topic alter --reserve SIZE "
-                        + ShellQuoting.quoteLast(risk.getTopic()),
+                reader + space,
                 JsonDocuments.object()
                         .put("topic", risk.getTopic())
                         .put("group", risk.getGroup())
@@ -135,7 +140,7 @@ public final class UnreadRetentionIssues {
                 loss.getTopic(),
                 "topic " + loss.getTopic() + " lost " + TextFormatting.count(loss.getMessages(), "message")
                         + " that no consumer group had started to read.",
-                "Start its consumers, or increase its retention or its reserve.",
+                "Start its consumers. If the log was full, raise raft.maxBytes or the topic's reserve; otherwise increase its retention.",
                 JsonDocuments.object().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
     }
 

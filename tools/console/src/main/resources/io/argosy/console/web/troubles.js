@@ -68,7 +68,7 @@ const words = {
   SHRINKS: ['{t} is lagging but catching up', '{t} 落后，正在追赶', t => [`${unread(t)}预计 ${duration(t.etaSeconds)}后追平：${rates(t)}`, '如果来不及，请增加消费者，或提高其速度。']],
   REPLICA_CATCHES_UP: ['Replica {t} is catching up', '副本 {t} 正在追赶', () => ['它正在从其他副本获取缺少的日志。', `请等它完成。${details}`]],
   REPLICA_LAGS: ['Replica {t} is lagging', '副本 {t} 落后', t => [`它缺少主节点最近 ${duration(t.seconds)}写入的内容。`, '请检查它的磁盘和网络，期间不要重启其他副本。']],
-  TOPIC_AT_RISK: ['Unread messages of {t} are near or over their limit', '{t} 的未读消息接近或超过上限', t => [`未读消息有 ${size(t.unreadBytes)}，可以保护 ${size(t.shareBytes)}。${consequences[t.consequence] ?? ''}占用日志最多的主题是 ${t.largestTopic}（${size(t.largestTopicBytes)}）。`, `请${t.topic.startsWith('%DLQ%') ? '重新投递它的死信' : t.group ? `为 ${t.group} 增加消费者` : '启动它的消费者'}，调大 raft.maxBytes，或预留更多空间：${argosy('topic', 'alter', '--reserve', 'SIZE', ...positional(t.topic))}`]],
+  TOPIC_AT_RISK: ['Unread messages of {t} are near or over their limit', '{t} 的未读消息接近或超过上限', t => [`未读消息有 ${size(t.unreadBytes)}，份额是 ${size(t.shareBytes)}。${consequences[t.consequence] ?? ''}占用日志最多的主题是 ${t.largestTopic}（${size(t.largestTopicBytes)}）。`, `请${t.topic.startsWith('%DLQ%') ? '重新投递它的死信' : t.group ? `为 ${t.group} 增加消费者` : '启动它的消费者'}，${t.largestTopic === t.topic && !t.protected ? '或调大 raft.maxBytes。' : `调大 raft.maxBytes，或预留更多空间：${argosy('topic', 'alter', '--reserve', 'SIZE', ...positional(t.topic))}`}`]],
   DISK_NEARLY_FULL: ['The disk of replica {t} is nearly full', '副本 {t} 的磁盘快满了', t => [`磁盘只剩 ${t.percent}%。`, '请腾出空间，或调小 raft.maxBytes。']],
   LEADER_CHANGES: ['The leader of {t} changes often', '{t} 的主节点频繁切换', () => ['10 分钟内主节点切换了多次。', '请检查副本之间的网络是否丢包，或磁盘是否太慢。']],
   NAME_SERVER_MISSING: ['A name server is unreachable', '有 NameServer 连不上', t => ['有副本无法向它注册。', '请检查它是否在运行，以及它的证书。', t.what]],
@@ -79,7 +79,7 @@ const words = {
   PAUSED: ['{t} is paused', '{t} 已暂停', t => [`已暂停到 ${clock(Date.parse(t.until), true)}${t.reason ? '：' + t.reason : ''}。`, `提前恢复：${argosy('group', 'resume', ...positional(t.thing))}`]],
   LOST_UNREAD: ['Messages were deleted before {t} read them', '{t} 有消息未读就被删除', t => [`${t.topic} 有 ${n(t.messages)} 条消息在它读取之前就被删除了。`, `${argosy('group', 'describe', ...positional(t.thing))} 会显示它读到了哪里。`]],
   DEAD_LETTERS_DELETED: ['Dead letters of {t} were deleted', '{t} 有死信被删除', t => [`有 ${n(t.messages)} 条死信未经重新投递就被删除了。`, `请尽早重新投递死信，或调大主题 ${t.topic} 的保留时间或预留空间。`]],
-  DELETED_WITHOUT_GROUP: ['Messages of {t} were deleted unread', '{t} 有消息未读就被删除', t => [`有 ${n(t.messages)} 条消息被删除时，还没有消费组开始读取。`, '请启动它的消费者，或调大它的保留时间或预留空间。']],
+  DELETED_WITHOUT_GROUP: ['Messages of {t} were deleted unread', '{t} 有消息未读就被删除', t => [`有 ${n(t.messages)} 条消息被删除时，还没有消费组开始读取。`, '请启动它的消费者。如果当时日志已满，请调大 raft.maxBytes 或它的预留空间；否则请调大它的保留时间。']],
   UNPROTECTED: ['Security or redundancy can be improved', '集群的防护还可以加强', t => ['权限、加密、集群密钥或副本数量的设置还可以更稳妥。', '', t.what]],
   KEEPS: ['{t} is keeping up', '{t} 正常', () => ['一切正常，跟得上。', '']],
 };
