@@ -21,7 +21,7 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
     private static final int LEVEL_WITHOUT_ACCOUNTING = 15;
     private static final String TOPIC = "accounting";
     private static final int BODY_BYTES = 1024;
-    private static final int WARM_UP_ROUNDS = 8;
+    private static final int WARM_UP_ROUNDS = 16;
     private static final double ROUND_SECONDS = 4;
 
     /** The threads that run the accounting: the applier counts the bytes, and retention computes the backlogs. */
@@ -30,9 +30,9 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
     /**
      * The result of one broker in one round.
      *
-     * @param threadsPercent the share of {@link #THREADS} in the CPU time of the client and the servers
+     * @param threadsMicros the part of the CPU time per message that {@link #THREADS} use
      */
-    private record Run(double messagesPerSecond, double microsPerMessage, double threadsPercent) {}
+    private record Run(double messagesPerSecond, double microsPerMessage, double threadsMicros) {}
 
     private record Round(Run without, Run with) {}
 
@@ -58,7 +58,7 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
         }
         summarize("messages/s", results, Run::messagesPerSecond);
         summarize("CPU microseconds per message", results, Run::microsPerMessage);
-        summarize("share of the applier and retention in the CPU time, %", results, Run::threadsPercent);
+        summarize("of these, in the applier and retention", results, Run::threadsMicros);
     }
 
     private static void summarize(String name, List<Round> rounds, ToDoubleFunction<Run> figure) {
@@ -76,7 +76,7 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
                 MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
         System.out.printf(
                 Locale.ROOT,
-                "      %s: median %.2f, range %.2f to %.2f%n",
+                "      %s: median %.3f, range %.3f to %.3f%n",
                 name,
                 values.median(),
                 values.min(),
@@ -121,16 +121,18 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
             }
             double seconds = used.client() + used.serversTotal();
             Run run = new Run(
-                    used.rate(), 1e6 * seconds / used.messages(), 100 * (threadSeconds() - threadsBefore) / seconds);
+                    used.rate(),
+                    1e6 * seconds / used.messages(),
+                    1e6 * (threadSeconds() - threadsBefore) / used.messages());
             if (round > 0) {
                 System.out.printf(
                         Locale.ROOT,
-                        "    round %2d, level %d: %,8.0f messages/s, %.2f CPU microseconds each, applier and retention %.2f %%, other load %.0f %%%n",
+                        "    round %2d, level %d: %,8.0f messages/s, %.2f CPU microseconds each, applier and retention %.3f, other load %.0f %%%n",
                         round,
                         level(),
                         run.messagesPerSecond,
                         run.microsPerMessage,
-                        run.threadsPercent,
+                        run.threadsMicros,
                         100 * used.othersShare());
             }
             return run;
