@@ -10,7 +10,7 @@ Usage: scripts/bench-reserve.sh [--parts PART,...] [--rate MB] [--queues N] [--r
                                 [--base-port PORT]
 
 Measures what it costs to protect quiet topics from a busy one, and prints every round and the medians. Each part takes up to
-four minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
+five minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
                        accounting  throughput and CPU time with and without counting the bytes of each topic
