@@ -309,7 +309,11 @@ class ChaosHistoryCheckerTest {
 
     @Test
     void everyAnomalyHasAHistory() {
-        assertThat(badHistories().map(history -> history.get()[0])).contains((Object[]) GuaranteeViolation.values());
+        // Only FloodHistoryChecker reports these two, and FloodHistoryCheckerTest has their histories.
+        var ofFloods = EnumSet.of(GuaranteeViolation.BLOCKED, GuaranteeViolation.OVER_RESERVE);
+
+        assertThat(badHistories().map(history -> history.get()[0]))
+                .contains(EnumSet.complementOf(ofFloods).toArray());
     }
 
     @Test
