@@ -157,7 +157,10 @@ final class SavedMessagesClusterTest {
                         .subscribe("%DLQ%clerks")
                         .build()) {
             for (String claim : List.of("first claim", "second claim")) {
-                producer.send(Message.of("claims", claim.getBytes(UTF_8)));
+                // A redrive takes messages in the order of their original queues, so use one queue.
+                producer.send(Message.builder("claims", claim.getBytes(UTF_8))
+                        .queueIndex(0)
+                        .build());
                 clerks.changeInvisible(receive(clerks, 1).get(0), Duration.ofMillis(10));
                 receive(watchers, 1);
             }
