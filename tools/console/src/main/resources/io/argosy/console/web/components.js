@@ -110,10 +110,11 @@ export function duration(seconds) {
   return L(`${days} ${one(days, 'day', 'days')}`, `${days} 天`);
 }
 
-/** Formats bytes in binary units, as the CLI does. */
-export function size(bytes) {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'], power = Math.max(0, units.findLastIndex((unit, i) => bytes >= 10 * 1024 ** i));
-  return `${n(bytes / 1024 ** power)} ${units[power]}`;
+/** Formats a size with a binary unit, as the CLI does. */
+export function size(value) {
+  if (value === undefined) return '–';
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10)), scaled = value / 1024 ** power;
+  return `${scaled.toFixed(power > 0 && scaled < 10 ? 1 : 0)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
 }
 export const gigabytes = bytes => `${n(bytes / 1e9)} GB`;
 
