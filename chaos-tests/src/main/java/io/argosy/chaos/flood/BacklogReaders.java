@@ -11,6 +11,7 @@ import io.argosy.chaos.history.FloodHistoryChecker.Position;
 import io.argosy.chaos.history.FloodHistoryChecker.Subscription;
 import io.argosy.chaos.load.ClientStartupRetrier;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.ArgosyException;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.ReceivedMessage;
 import java.io.BufferedReader;
@@ -119,6 +120,10 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                 }
                 consumer.commit();
             }
+        } catch (ArgosyException.Refused e) {
+            // The broker rejects a read of deleted messages, so everything that is still missing is undelivered.
+            checker.finished(subscription);
+            throw e;
         }
         checker.finished(subscription);
     }
