@@ -1008,14 +1008,17 @@ final class Readers implements ReserveChecker.Consumption {
     @Override
     public boolean isSurelyUnread(ReserveChecker.Stored message, long sinceMillis) {
         List<Group> reading = groupsOf(message.topic());
+        // An offset reset gives a consumer group progress in the topic, even if none of its consumers has read it.
+        boolean wasReset = groups.values().stream()
+                .anyMatch(group -> group.moving.contains(message.topic()) || group.moved.contains(message.topic()));
         if (reading.isEmpty()) {
             // The topic may be a dead-letter queue, which a redrive reads.
-            return groups.values().stream().noneMatch(group -> group.sendsBack);
+            return !wasReset && groups.values().stream().noneMatch(group -> group.sendsBack);
         }
         Fate fate = sends.of(message.id());
         // The broker may not know a consumer group yet that has just begun.
         return isCurrentCopy(fate, message)
-                && (reading.stream().allMatch(group -> hasNotRead(group, fate))
+                && ((!wasReset && reading.stream().allMatch(group -> hasNotRead(group, fate)))
                         || reading.stream()
                                 .filter(group -> group.answeredMillis.getOrDefault(message.topic(), Long.MAX_VALUE)
                                         < sinceMillis)

@@ -27,6 +27,12 @@ final class Places {
     private final World world;
     private final Map<String, Long> ends = new TreeMap<>();
     private final Map<String, Long> begins = new TreeMap<>();
+    /**
+     * By queue, the offset below which messages left the log while it was nearly full. If they were saved, they are
+     * deleted later, once they are read.
+     */
+    private final Map<String, Long> trimmedForSpace = new TreeMap<>();
+
     private long fullMillis = Long.MIN_VALUE / 2;
     private long lookedAtIndex;
     private long readMillis;
@@ -117,15 +123,22 @@ final class Places {
                 return;
             }
             lookedAtIndex = life.log().appliedIndex();
-            long keptSinceMillis = world.time().millis() - fullMillis < TRIM_MILLIS
-                    ? Long.MAX_VALUE
-                    : world.time().millis() - world.plan().retention().toMillis();
+            boolean wasFull = world.time().millis() - fullMillis < TRIM_MILLIS;
+            long retainedSinceMillis =
+                    world.time().millis() - world.plan().retention().toMillis();
             TopicTable topics = life.state().topics();
             for (TopicView topic :
                     Stream.concat(topics.all().stream(), topics.deleted()).toList()) {
                 for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
                     long begin = life.state().queues().minOffset(topic.topicId(), queueId);
-                    Long before = begins.put(topic.name() + "/" + queueId, begin);
+                    String queue = topic.name() + "/" + queueId;
+                    if (wasFull) {
+                        trimmedForSpace.put(queue, life.state().queues().firstInLog(topic.topicId(), queueId));
+                    }
+                    long keptSinceMillis = wasFull || begin <= trimmedForSpace.getOrDefault(queue, 0L)
+                            ? Long.MAX_VALUE
+                            : retainedSinceMillis;
+                    Long before = begins.put(queue, begin);
                     if (begin > (before == null ? 0 : before) && !topic.name().equals(Flood.TOPIC)) {
                         world.judge().trimmed(topic.name(), queueId, begin, keptSinceMillis);
                     }
