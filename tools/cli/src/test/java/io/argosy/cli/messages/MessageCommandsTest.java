@@ -260,7 +260,10 @@ final class MessageCommandsTest {
                 .hasSize(1);
         String life =
                 run("message", "explain", found.at("/0/messageId").asText()).out();
-        assertThat(life).contains("failed, with no attempts left (java.lang.").doesNotContain("will be redelivered");
+        // The history can also have a lease that was released without a failure, which uses up no attempt.
+        assertThat(life.lines().filter(line -> line.contains("failed, with no attempts left (java.lang.")))
+                .hasSize(2);
+        assertThat(life).doesNotContain("failed, and will be redelivered", "attempt 2");
         assertThat(life.substring(life.indexOf("Now:")).lines())
                 .containsExactly(
                         "Now:",
