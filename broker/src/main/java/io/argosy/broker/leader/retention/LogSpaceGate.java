@@ -43,7 +43,7 @@ public final class LogSpaceGate implements WriteGate {
     /** The error text for topics without a reserve; empty while they accept messages. */
     private volatile Optional<String> reservedOnly = Optional.empty();
 
-    /** @param trimProblem tells why a trim cannot go on, if it has to copy a message that cannot be read */
+    /** @param trimProblem tells why a trim cannot continue, if it has to copy a message that cannot be read */
     LogSpaceGate(RaftNode raft, RetentionConfig config, Supplier<Optional<String>> trimProblem) {
         this.trimProblem = trimProblem;
         this.raft = raft;

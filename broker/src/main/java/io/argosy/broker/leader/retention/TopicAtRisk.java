@@ -26,13 +26,13 @@ public record TopicAtRisk(
      */
     private static final double LOG_USED = 0.5;
 
-    /** What happens when the unread messages exceed the topic's share. */
+    /** The effect of unread messages that exceed the topic's share. */
     public enum Consequence {
-        /** The next trims by size delete them. */
+        /** The next trims by size delete unread messages. */
         DELETES_UNREAD,
         /** The topic rejects sends at once. */
         REJECTS_SENDS,
-        /** They block the next trim by size, so that the topic and later all topics reject sends. */
+        /** Unread messages block the next trim by size. The topic, and later all topics, reject sends. */
         BLOCKS_TRIM
     }
 

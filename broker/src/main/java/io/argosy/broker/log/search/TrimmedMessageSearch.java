@@ -24,7 +24,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch sav
             boolean stopped;
             Optional<SearchPosition> rest = Optional.empty();
 
-            /** Visits the pending messages before the position, and returns whether the search goes on. */
+            /** Visits the pending messages before the position, and returns whether the search continues. */
             boolean catchUp(SearchPosition position) {
                 rest = pending.messages(matcher, done, position, over, this::visit);
                 done = position;
