@@ -3,10 +3,9 @@ package io.argosy.benchmarks;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -24,36 +23,24 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
         PROMOTION
     }
 
-    @Option(names = "--dir", required = true)
-    private Path directory = Path.of("");
+    @Mixin
+    private final ScriptedBenchmarkOptions options = new ScriptedBenchmarkOptions();
 
     @Option(names = "--backup-dir", required = true)
     private Path backupDirectory = Path.of("");
 
-    @Option(names = "--base-port", required = true)
-    private int basePort;
-
     @Option(names = "--parts", required = true, split = ",")
     private List<Part> parts = List.of();
-
-    @Option(names = "--rate", defaultValue = "50")
-    private int megabytesPerSecond;
-
-    @Option(names = "--rounds")
-    private @Nullable Integer rounds;
-
-    @Option(names = "--time-percent", defaultValue = "100")
-    private int timePercent;
 
     @Override
     public Integer call() throws Exception {
         for (Part part : parts) {
             System.out.println("==> " + part.name().toLowerCase(Locale.ROOT));
             BackupBenchmark benchmark = new BackupBenchmark(
-                    new BackupBenchmarkCluster.Setup(directory, backupDirectory, basePort),
-                    megabytesPerSecond,
-                    Objects.requireNonNullElse(rounds, part == Part.LATENCY ? 4 : 2),
-                    timePercent / 100.0);
+                    new BackupBenchmarkCluster.Setup(options.directory(), backupDirectory, options.basePort()),
+                    options.megabytesPerSecondOr(50),
+                    options.roundsOr(part == Part.LATENCY ? 4 : 2),
+                    options.scale());
             switch (part) {
                 case LATENCY -> benchmark.latency();
                 case MEMORY -> benchmark.memory();

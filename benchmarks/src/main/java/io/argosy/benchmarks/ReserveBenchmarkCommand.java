@@ -1,12 +1,10 @@
 package io.argosy.benchmarks;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -22,38 +20,30 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
         MEMORY
     }
 
-    @Option(names = "--dir", required = true)
-    private Path directory = Path.of("");
-
-    @Option(names = "--base-port", required = true)
-    private int basePort;
+    @Mixin
+    private final ScriptedBenchmarkOptions options = new ScriptedBenchmarkOptions();
 
     @Option(names = "--parts", required = true, split = ",")
     private List<Part> parts = List.of();
 
-    @Option(names = "--rate", defaultValue = "40")
-    private int megabytesPerSecond;
-
     @Option(names = "--queues", defaultValue = "64")
     private int queues;
 
-    @Option(names = "--rounds")
-    private @Nullable Integer rounds;
-
-    @Option(names = "--time-percent", defaultValue = "100")
-    private int timePercent;
-
     @Override
     public Integer call() throws Exception {
-        double scale = timePercent / 100.0;
-        ReservePoolBenchmark pool = new ReservePoolBenchmark(directory, basePort, scale);
+        ReservePoolBenchmark pool = new ReservePoolBenchmark(options.directory(), options.basePort(), options.scale());
         for (Part part : parts) {
             System.out.println("==> " + part.name().toLowerCase(Locale.ROOT));
             switch (part) {
                 case ACCOUNTING ->
-                    new AccountingBenchmark(directory, basePort, queues, Objects.requireNonNullElse(rounds, 12), scale)
+                    new AccountingBenchmark(
+                                    options.directory(),
+                                    options.basePort(),
+                                    queues,
+                                    options.roundsOr(12),
+                                    options.scale())
                             .run();
-                case LATENCY -> pool.latency(megabytesPerSecond, Objects.requireNonNullElse(rounds, 4));
+                case LATENCY -> pool.latency(options.megabytesPerSecondOr(40), options.roundsOr(4));
                 case MEMORY -> pool.memory();
             }
         }

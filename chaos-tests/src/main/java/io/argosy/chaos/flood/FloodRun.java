@@ -7,6 +7,7 @@ import static io.argosy.chaos.flood.FloodWorkload.RESERVED;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.chaos.ClassicProgramCommand;
+import io.argosy.chaos.LeaderKillOptions;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.RunDirectoryCleaner;
@@ -31,7 +32,6 @@ import java.util.concurrent.ExecutionException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /**
  * The chaos test for the reserve pool (scenario S17). The seed determines the quiet messages, the moments of the leader
@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
  * <p>Saved messages are released when all consumer groups have read them. The run therefore has two sets of consumer
  * groups: the first reads from an original replica, and the second from the replica that joined from a snapshot.
  */
-@Command(name = "flood", mixinStandardHelpOptions = true)
+@Command(name = "flood", description = "Floods the log with messages of 32 KiB.", mixinStandardHelpOptions = true)
 public final class FloodRun implements Callable<Integer> {
 
     public static final String SCENARIO = "S17";
@@ -63,14 +63,8 @@ public final class FloodRun implements Callable<Integer> {
     @Mixin
     private TestClusterOptions own = new TestClusterOptions();
 
-    @Option(names = "--seconds", defaultValue = "0", description = "Minimum time for which leaders are killed")
-    private int seconds;
-
-    @Option(names = "--rate", defaultValue = "300", description = "Messages of the flood per second, 32 KiB each")
-    private int rate;
-
-    @Option(names = "--seed", defaultValue = "1")
-    private long seed;
+    @Mixin
+    private LeaderKillOptions options = new LeaderKillOptions();
 
     /** @param out the stream for progress and the final result */
     public FloodRun(PrintStream out) {
@@ -92,8 +86,7 @@ public final class FloodRun implements Callable<Integer> {
             throws IOException, InterruptedException {
         FloodRun run = new FloodRun(out);
         run.own = own;
-        run.rate = rate;
-        run.seed = seed;
+        run.options = LeaderKillOptions.of(rate, seed);
         run.run(environment);
         return run.checker.anomalies();
     }
@@ -107,7 +100,11 @@ public final class FloodRun implements Callable<Integer> {
         environment.put("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
         environment.put("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
         environment.put("ARGOSY_RAFT_MAX_BYTES", (FloodWorkload.LOG_BYTES >> 20) + "MiB");
-        out.printf(Locale.ROOT, "S17, a flood beside two quiet topics%nseed %d, up to %d messages/s%n", seed, rate);
+        out.printf(
+                Locale.ROOT,
+                "S17, a flood beside two quiet topics%nseed %d, up to %d messages/s%n",
+                options.seed(),
+                options.rate());
         try (ProcessCluster cluster = own.cluster(environment)) {
             RunDirectoryCleaner.delete(cluster.folder().resolve("report.html"));
             RunDirectoryCleaner.delete(cluster.folder().resolve("result.json"));
@@ -137,7 +134,7 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     private void floodAndRead(ProcessCluster cluster) throws InterruptedException, ExecutionException {
-        SplittableRandom random = new SplittableRandom(seed);
+        SplittableRandom random = new SplittableRandom(options.seed());
         BacklogReaders readers = new BacklogReaders(cluster, own.home(), checker);
         try (ArgosyClient client =
                         ArgosyClient.builder().endpoints(cluster.endpoints()).build();
@@ -146,7 +143,7 @@ public final class FloodRun implements Callable<Integer> {
             readers.readAll("first", "second");
             print("all consumer groups have read the first messages and stopped");
 
-            load.start(rate);
+            load.start(options.rate());
             injectFaults(cluster, load, random);
             load.finish();
             floodMessages = load.floodMessages();
@@ -163,7 +160,7 @@ public final class FloodRun implements Callable<Integer> {
 
     /** The first trim happens at 0.75 fills, so every kill can interrupt the saving of messages. */
     private void injectFaults(ProcessCluster cluster, FloodWorkload load, SplittableRandom random) {
-        long endMillis = System.currentTimeMillis() + 1_000L * seconds;
+        long endMillis = System.currentTimeMillis() + 1_000L * options.seconds();
         load.awaitFills(0.7 + random.nextDouble(0.5));
         killLeader(cluster, load);
 
@@ -289,7 +286,7 @@ public final class FloodRun implements Callable<Integer> {
 
         long stored = floodMessages + checker.acknowledgedCount();
         ObjectMapper mapper = new ObjectMapper();
-        ObjectNode result = mapper.createObjectNode().put("scenario", SCENARIO).put("seed", seed);
+        ObjectNode result = mapper.createObjectNode().put("scenario", SCENARIO).put("seed", options.seed());
         result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", kills);
         result.putPOJO("anomalies", violations);
         result.putObject("faults").put("KILL", kills).put("MEMBERS", 1);

@@ -2,6 +2,7 @@ package io.argosy.chaos.restore;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.argosy.chaos.LeaderKillOptions;
 import io.argosy.chaos.PollingWaiter;
 import io.argosy.chaos.ProcessCluster;
 import io.argosy.chaos.ReplicaAdminConnections;
@@ -34,7 +35,6 @@ import java.util.stream.IntStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /**
  * The chaos test for backup and restore (scenario S16). It kills leaders under load, and then restores the cluster to
@@ -58,14 +58,8 @@ public final class RestoreRun implements Callable<Integer> {
     @Mixin
     private TestClusterOptions own = new TestClusterOptions();
 
-    @Option(names = "--seconds", defaultValue = "0", description = "Minimum time for which leaders are killed")
-    private int seconds;
-
-    @Option(names = "--rate", defaultValue = "300", description = "Messages per second")
-    private int rate;
-
-    @Option(names = "--seed", defaultValue = "1")
-    private long seed;
+    @Mixin
+    private LeaderKillOptions options = new LeaderKillOptions();
 
     /** @param out the stream for progress and the final result */
     public RestoreRun(PrintStream out) {
@@ -89,11 +83,15 @@ public final class RestoreRun implements Callable<Integer> {
                 "ARGOSY_BACKUP_KEY_FILE", folder.resolve("backup.key").toString(),
                 "ARGOSY_BACKUP_INTERVAL", "200ms",
                 "ARGOSY_BACKUP_CHECKPOINT_INTERVAL", "3s");
-        out.printf(Locale.ROOT, "S16, restores after leader failures%nseed %d, %d messages/s%n", seed, rate);
-        SplittableRandom random = new SplittableRandom(seed);
+        out.printf(
+                Locale.ROOT,
+                "S16, restores after leader failures%nseed %d, %d messages/s%n",
+                options.seed(),
+                options.rate());
+        SplittableRandom random = new SplittableRandom(options.seed());
         try (ProcessCluster cluster = own.cluster(environment)) {
             start(cluster, folder);
-            RecordingWorkload load = new RecordingWorkload(cluster.endpoints(), rate, random.split());
+            RecordingWorkload load = new RecordingWorkload(cluster.endpoints(), options.rate(), random.split());
             List<Long> times;
             try (load) {
                 times = killUnderLoad(cluster, load, random);
@@ -133,7 +131,7 @@ public final class RestoreRun implements Callable<Integer> {
         Collections.shuffle(fractions, new Random(random.nextLong()));
         PollingWaiter.await("a send succeeds", () -> load.hasSentAfter(0));
         long firstMillis = System.currentTimeMillis();
-        while (kills < KILLS_MIN || System.currentTimeMillis() < firstMillis + 1_000L * seconds) {
+        while (kills < KILLS_MIN || System.currentTimeMillis() < firstMillis + 1_000L * options.seconds()) {
             PollingWaiter.pause(1_000 + random.nextInt(3_000));
             int leader = awaitLeader(cluster);
             cluster.kill(leader);
@@ -228,7 +226,7 @@ public final class RestoreRun implements Callable<Integer> {
         boolean passed = violations.isEmpty() && untested.isEmpty();
         out.println(passed ? "PASSED" : "FAILED");
         ObjectMapper mapper = new ObjectMapper();
-        ObjectNode result = mapper.createObjectNode().put("scenario", "S16").put("seed", seed);
+        ObjectNode result = mapper.createObjectNode().put("scenario", "S16").put("seed", options.seed());
         result.put("passed", passed).put("seconds", elapsedSeconds()).put("failovers", kills);
         result.putPOJO("anomalies", violations);
         result.putObject("faults").put("KILL", kills).put("RESTORE", RESTORES);

@@ -113,36 +113,21 @@ public record TopicSettings(
 
     /** Returns these settings with another modification time. */
     public TopicSettings changedAt(long millis) {
-        return new TopicSettings(
-                whenFull,
-                retention,
-                type,
-                permission,
-                queueCount,
-                groupQueues,
-                millis,
-                deletedUntilMillis,
-                oldRetention,
-                reserve);
+        return with(millis, oldRetention, reserve);
     }
 
     /** Returns these settings with a grace period during which the previous retention still applies. */
     public TopicSettings withGrace(RetentionGracePeriod old) {
-        return new TopicSettings(
-                whenFull,
-                retention,
-                type,
-                permission,
-                queueCount,
-                groupQueues,
-                changedMillis,
-                deletedUntilMillis,
-                old,
-                reserve);
+        return with(changedMillis, old, reserve);
     }
 
     /** Returns these settings with another reserve. An empty value leaves the topic's reserve unchanged. */
     public TopicSettings withReserve(Optional<TopicReserve> other) {
+        return with(changedMillis, oldRetention, other);
+    }
+
+    private TopicSettings with(
+            long newChangedMillis, RetentionGracePeriod newGrace, Optional<TopicReserve> newReserve) {
         return new TopicSettings(
                 whenFull,
                 retention,
@@ -150,10 +135,10 @@ public record TopicSettings(
                 permission,
                 queueCount,
                 groupQueues,
-                changedMillis,
+                newChangedMillis,
                 deletedUntilMillis,
-                oldRetention,
-                other);
+                newGrace,
+                newReserve);
     }
 
     /** Returns the size of the reserve, or the given size if these settings do not specify one. */
