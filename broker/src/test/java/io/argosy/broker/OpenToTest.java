@@ -57,9 +57,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code client.openTo: this-machine} at the doors of {@link RpcAuthorizationMatrixTest}, while access control is not on.
- * Callers are on another machine by saying so, as name servers do for their clients, or by coming to loopback from
- * another address of this one.
+ * Tests {@code client.openTo: this-machine} with the RPCs of {@link RpcAuthorizationMatrixTest}, while access control
+ * is off. A test simulates a remote caller in one of two ways. It sets the header with which name servers mark the
+ * requests of remote clients, or it connects to the loopback address from another address of this machine.
  */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -147,7 +147,7 @@ final class OpenToTest {
 
     @Test
     void everyDoorAsksOnlyClientsElsewhereForAUser() throws Exception {
-        List<MethodDescriptor<?, ?>> doors = RpcAuthorizationMatrixTest.services().stream()
+        List<MethodDescriptor<?, ?>> rpcs = RpcAuthorizationMatrixTest.services().stream()
                 .flatMap(service -> service.getMethods().stream())
                 .filter(method -> Optional.ofNullable(rows.get(method.getFullMethodName()))
                         .filter(row -> row.needs() != Needs.NOTHING)
@@ -156,14 +156,14 @@ final class OpenToTest {
         List<String> wrong = new ArrayList<>();
         for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_OFF, AccessMode.ACCESS_MODE_LOG)) {
             access(mode);
-            for (MethodDescriptor<?, ?> door : doors) {
+            for (MethodDescriptor<?, ?> rpc : rpcs) {
                 List<String> answers = List.of(
-                        answer(port, door, neighbour()),
-                        answer(port, door, Who.STRANGER, true),
-                        answer(port, door, Who.FORGER, true),
-                        answer(port, door, Who.WITHOUT_RIGHTS, true));
+                        answer(port, rpc, neighbour()),
+                        answer(port, rpc, Who.STRANGER, true),
+                        answer(port, rpc, Who.FORGER, true),
+                        answer(port, rpc, Who.WITHOUT_RIGHTS, true));
                 if (!answers.equals(List.of(IN, OUT, OUT, IN))) {
-                    wrong.add(mode + " " + door.getFullMethodName() + " " + answers);
+                    wrong.add(mode + " " + rpc.getFullMethodName() + " " + answers);
                 }
             }
             assertThat(RpcAuthorizationMatrixTest.answer(
@@ -175,7 +175,7 @@ final class OpenToTest {
         }
 
         assertThat(wrong).isEmpty();
-        assertThat(doors).extracting(MethodDescriptor::getBareMethodName).contains("Produce", "Fetch", "Telemetry");
+        assertThat(rpcs).extracting(MethodDescriptor::getBareMethodName).contains("Produce", "Fetch", "Telemetry");
     }
 
     /** Its calls come from this machine, on one connection for all of its clients. */

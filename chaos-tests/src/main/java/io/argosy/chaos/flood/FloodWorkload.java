@@ -37,8 +37,8 @@ final class FloodWorkload implements AutoCloseable {
 
     /**
      * The number of rounds of quiet messages. A round sends about 5 KiB to {@link #QUIET}, 1.5 MiB in total. That is
-     * less than half of what the reserve leaves of the 6.4 MiB pool, so it fits whatever the flood claims. The messages to
-     * {@link #RESERVED} add up to 1.5 times the reserve.
+     * less than half of the unreserved part of the 6.4 MiB pool, so the topic is protected however large the flood is.
+     * The messages to {@link #RESERVED} add up to 1.5 times the reserve.
      */
     private static final int ROUNDS = 300;
 

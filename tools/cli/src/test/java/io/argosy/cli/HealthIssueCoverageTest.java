@@ -60,7 +60,10 @@ final class HealthIssueCoverageTest {
     private static final Path ALERTS = Path.of("../../packaging/monitoring/alerts.yaml");
     private static final String[] ALL = {"shop", "full", "ill", "lost", "split"};
 
-    /** What has each kind in the {@link UnhealthyCluster}. No broker at all goes with no other one. */
+    /**
+     * The subject of each kind of health issue in the {@link UnhealthyCluster}. The issue that no broker is running is
+     * missing, because it cannot occur together with the others.
+     */
     private static final Map<String, String> THINGS = Map.ofEntries(
             entry("NO_LEADER", "split"),
             entry("NO_ROOM", "full/1"),

@@ -4,7 +4,7 @@ import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.state.command.TrimLog;
 import java.util.List;
 
-/** Runs the steps of a trim directly, whatever the size of the log and of the reserve pool. */
+/** Runs the steps of a trim directly, regardless of the sizes of the log and the reserve pool. */
 public final class SavingLeader {
 
     private SavingLeader() {}

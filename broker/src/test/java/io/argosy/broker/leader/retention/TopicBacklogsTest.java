@@ -262,26 +262,26 @@ class TopicBacklogsTest {
     void deadLettersAreUnreadUntilTheyAreRedriven() {
         raiseLevel();
         apply(new CreateTopic(now, "%DLQ%billing", 1, LONG_RETENTION));
-        int letters = CLICKS + 1;
+        int dlq = CLICKS + 1;
         ProgressChange[] delivery = {
             new ProgressChange.Opened(0), new ProgressChange.Leased(0, 1, new Lease(1, now + 9, 5, "c", 0, false))
         };
         send(ORDERS, 0, 300);
         progress("billing", ORDERS, 0, delivery);
 
-        long letter = apply(new ConditionalEnqueue(
-                now, new LeasedMessage("billing", ORDERS, 0, 0, 5), plain(letters, 0, ClientHash.NONE, 300)));
+        long deadLetterBytes = apply(new ConditionalEnqueue(
+                now, new LeasedMessage("billing", ORDERS, 0, 0, 5), plain(dlq, 0, ClientHash.NONE, 300)));
 
         assertThat(backlog(ORDERS).unreadBytes()).isZero();
-        assertThat(backlog(letters).unreadBytes()).isEqualTo(letter);
+        assertThat(backlog(dlq).unreadBytes()).isEqualTo(deadLetterBytes);
 
-        progress("%REDRIVE%billing", letters, 0, delivery);
-        var redrive = new ConditionalEnqueue.RedriveToGroup(
-                "billing", new LeasedMessage("%REDRIVE%billing", letters, 0, 0, 5));
+        progress("%REDRIVE%billing", dlq, 0, delivery);
+        var redrive =
+                new ConditionalEnqueue.RedriveToGroup("billing", new LeasedMessage("%REDRIVE%billing", dlq, 0, 0, 5));
         long redriven = apply(new ConditionalEnqueue(now, redrive, plain(ORDERS, 0, ClientHash.NONE, 300)));
 
-        assertThat(backlog(letters).unreadBytes()).isZero();
-        assertThat(backlog(letters).storedBytes()).isEqualTo(letter);
+        assertThat(backlog(dlq).unreadBytes()).isZero();
+        assertThat(backlog(dlq).storedBytes()).isEqualTo(deadLetterBytes);
         assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(redriven);
     }
 

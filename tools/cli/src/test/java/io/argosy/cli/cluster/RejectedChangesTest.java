@@ -48,8 +48,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * What the commands say when a step is forbidden: the reason, and what the operator can do next. What depends
- * on a moment (a learner that lags, a change under way) is in {@code MembershipRejectionTextsTest} of {@code raft/}.
+ * Tests that the error for a rejected change gives the reason and the operator's next step. Rejections that depend on
+ * timing, such as a lagging learner or a change in flight, are tested by {@code MembershipRejectionTextsTest} in
+ * {@code raft/}.
  */
 @Timeout(300)
 final class RejectedChangesTest {
