@@ -79,7 +79,10 @@ final class ReserveCommandsTest {
                     .contains("up to 16GiB, or none");
         }
 
-        done("topic alter payments --reserve none");
+        assertThat(done("topic alter payments --reserve 1023KiB").err()).contains("is only 1023KiB", "at least 1MiB");
+        assertThat(done("topic alter payments --reserve 1MiB").err()).doesNotContain("warning");
+
+        assertThat(done("topic alter payments --reserve none").err()).doesNotContain("warning");
         assertThat(reserveOf("payments")).isEqualTo("none");
         assertThat(done("audit list -o json").out()).contains("reserve bytes 2097152", "reserve bytes 0");
     }
@@ -109,7 +112,9 @@ final class ReserveCommandsTest {
     @Test
     @Order(3)
     void aFullReserveRejectsSendsAtOnceAlsoAtANewLeaderUntilTheMessagesAreRead() {
-        done("topic create ledger --queues 1 --when-full refuse --reserve 10KiB");
+        assertThat(done("topic create ledger --queues 1 --when-full refuse --reserve 10KiB")
+                        .err())
+                .contains("warning: the reserve of topic ledger is only 10KiB", "at least 1MiB");
         done("produce ledger --count 1 --size 9KiB");
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(cluster.run("cluster", "status").out())

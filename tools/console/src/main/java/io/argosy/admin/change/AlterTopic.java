@@ -15,6 +15,7 @@ import io.argosy.proto.v1.AlterTopicResponse;
 import io.argosy.proto.v1.TopicInfo;
 import io.argosy.wire.name.ShellQuoting;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -74,7 +75,11 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
             each.deferUnreachable(after.newest().getChangedMillis());
         }
         var responses = answers.stream().map(GroupResult::answer).toList();
-        return ChangeResult.of(after, request.getRetentionMillis() == 0 ? List.of() : retentionNote(responses));
+        List<String> notes = new ArrayList<>(SmallReserveWarning.of(request.getName(), request.getReserveBytes()));
+        if (request.getRetentionMillis() != 0) {
+            notes.addAll(retentionNote(responses));
+        }
+        return ChangeResult.of(after, notes);
     }
 
     private static void requireAccepted(AdminClient admin, Group where, AlterTopicRequest check) {

@@ -59,22 +59,22 @@ public record CreateTopic(
             if (queues != null && queues != topic.queues()) {
                 each.say("argosy: topic " + name + " already exists with " + topic.queues() + " queues, not " + queues);
             }
-        } else {
-            for (GroupResult<TopicInfo> part : topic.parts()) {
-                checkWhenFull(part.answer());
-                CommandFailure.rejectIf(TopicChangePlanner.ignoredReserve(
-                                reserveBytes, part.group().name(), part.answer())
-                        .map(problem -> "the topic was created without a reserve: " + problem));
-                CommandFailure.rejectIf(
-                        type == TopicType.TOPIC_TYPE_FIFO && part.answer().getType() != type,
-                        "topic " + name
-                                + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
-                                + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
-                                + ShellQuoting.quoteLast(name) + "'");
-                TopicRouteWaiter.awaitRoute(admin.access(), name, part);
-            }
+            return ChangeResult.of(topic, List.of());
         }
-        return ChangeResult.of(topic, List.of());
+        for (GroupResult<TopicInfo> part : topic.parts()) {
+            checkWhenFull(part.answer());
+            CommandFailure.rejectIf(
+                    TopicChangePlanner.ignoredReserve(reserveBytes, part.group().name(), part.answer())
+                            .map(problem -> "the topic was created without a reserve: " + problem));
+            CommandFailure.rejectIf(
+                    type == TopicType.TOPIC_TYPE_FIFO && part.answer().getType() != type,
+                    "topic " + name
+                            + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
+                            + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
+                            + ShellQuoting.quoteLast(name) + "'");
+            TopicRouteWaiter.awaitRoute(admin.access(), name, part);
+        }
+        return ChangeResult.of(topic, SmallReserveWarning.of(name, reserveBytes));
     }
 
     /**
