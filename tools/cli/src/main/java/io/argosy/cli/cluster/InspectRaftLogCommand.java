@@ -255,7 +255,8 @@ public final class InspectRaftLogCommand extends ParentCommand {
                                         .put("queueId", place.queueId())
                                         .put("messages", place.count()));
                         body.put("acknowledged", together.settled().size());
-                        yield "atomic send of " + release.messages().count() + " messages, for "
+                        yield "atomic send of "
+                                + TextFormatting.count(release.messages().count(), "message") + ", for "
                                 + together.targets() + ", acknowledging "
                                 + together.settled().size();
                     }
@@ -296,26 +297,26 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 case FORGET -> {
                     int count = ExpirePendingOutcomes.decode(payload).tickets().size();
                     body.put("messages", count);
-                    yield "outcomes of " + count + " pending messages";
+                    yield "outcomes of " + TextFormatting.count(count, "pending message");
                 }
                 case KEEP -> {
                     int count = CopyPendingToStore.decode(payload).count();
                     body.put("messages", count);
-                    yield count + " pending messages moved to the state store";
+                    yield TextFormatting.count(count, "pending message") + " moved to the state store";
                 }
                 case SAVE -> {
                     SaveMessages save = SaveMessages.decode(payload);
                     body.put("messages", save.count())
                             .put("queues", save.queues().size());
-                    yield save.count() + " unread messages of " + save.queues().size()
-                            + " queues saved in the state store";
+                    yield TextFormatting.count(save.count(), "unread message") + " of "
+                            + TextFormatting.count(save.queues().size(), "queue") + " saved in the state store";
                 }
                 case RELEASE_SAVED -> {
                     ReleaseSavedMessages release = ReleaseSavedMessages.decode(payload);
                     body.put("messages", release.count())
                             .put("queues", release.releases().size());
-                    yield release.count() + " saved messages of "
-                            + release.releases().size() + " queues deleted";
+                    yield TextFormatting.count(release.count(), "saved message") + " of "
+                            + TextFormatting.count(release.releases().size(), "queue") + " deleted";
                 }
                 case CONFIGURE_GROUP -> {
                     ConfigureConsumerGroup change = ConfigureConsumerGroup.decode(payload);

@@ -189,8 +189,8 @@ final class BulkMessageSender {
         }
         StringBuilder text = new StringBuilder();
         if (first != null) {
-            text.append(TextFormatting.number(failed.sum()) + " of " + TextFormatting.number(sent)
-                    + " messages failed, the first"
+            text.append(TextFormatting.number(failed.sum()) + " of " + TextFormatting.count(sent, "message")
+                    + " failed, the first"
                     + (numbered ? " at line " + TextFormatting.number(first.line()) : "") + ": "
                     + first.cause().getMessage());
         }
@@ -249,7 +249,7 @@ final class BulkMessageSender {
 
     private String resumeHint() {
         long unknown = sent - acknowledged() - failed.sum();
-        String done = TextFormatting.number(acknowledged()) + " messages were sent and acknowledged"
+        String done = TextFormatting.countWere(acknowledged(), "message") + " sent and acknowledged"
                 + (unknown > 0 ? ", the outcome of " + TextFormatting.number(unknown) + " is unknown" : "") + ".";
         if (!numbered || unknown > 0) {
             return done;

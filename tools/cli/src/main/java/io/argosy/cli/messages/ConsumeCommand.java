@@ -189,12 +189,13 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             common.show(
                     "ConsumeReport",
                     JsonDocuments.object().put("topic", topic).put("messages", consumed),
-                    () -> TextFormatting.format("%,d messages%n", consumed));
+                    () -> TextFormatting.count(consumed, "message") + System.lineSeparator());
         }
         if (count == Long.MAX_VALUE || consumed >= count) {
             return pause.isPresent() && consumed < count ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
-        common.note(TextFormatting.format("argosy: received %,d of %,d messages", consumed, count));
+        common.note(
+                TextFormatting.format("argosy: received %,d of %s", consumed, TextFormatting.count(count, "message")));
         return CliExitCodes.PARTIAL;
     }
 
@@ -244,9 +245,11 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                 lastMessageNanos = System.nanoTime();
                 if (givenBack > 0 && !stop.isRequested()) {
                     throw outputLost(TextFormatting.format(
-                            ": %,d messages were written and acknowledged, and the next %,d were returned to consumer"
-                                    + " group %s",
-                            consumed, givenBack, name));
+                            ": %s written and acknowledged, and the next %,d %s returned to consumer group %s",
+                            TextFormatting.countWere(consumed, "message"),
+                            givenBack,
+                            givenBack == 1 ? "was" : "were",
+                            name));
                 }
             }
         }
@@ -308,7 +311,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                             // no message is lost.
                             return;
                         }
-                        throw outputLost(TextFormatting.format(" after %,d messages", consumed));
+                        throw outputLost(" after " + TextFormatting.count(consumed, "message"));
                     }
                 }
                 lastMessageNanos = System.nanoTime();

@@ -258,7 +258,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             }
             int code = send(lineFormat.begin(lines, skipLines));
             if (lines.emptyLines() > 0) {
-                common.note(TextFormatting.format("argosy: skipped %,d empty lines", lines.emptyLines()));
+                common.note("argosy: skipped " + TextFormatting.count(lines.emptyLines(), "empty line"));
             }
             if (widerLines > 0) {
                 common.note(TextFormatting.format(
@@ -367,7 +367,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         } catch (IOException e) {
             throw new CommandFailure(
                     progress.count() == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL,
-                    TextFormatting.format("sending stopped after %,d messages: %s", progress.count(), e.getMessage()));
+                    "sending stopped after " + TextFormatting.count(progress.count(), "message") + ": "
+                            + e.getMessage());
         }
         long sent = progress.count();
         common.show(
@@ -381,8 +382,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         if (rejected == 0) {
             return CliExitCodes.OK;
         }
-        common.note(
-                TextFormatting.format("argosy: skipped %,d invalid line(s). The first is %s", rejected, firstRejected));
+        common.note("argosy: skipped " + TextFormatting.count(rejected, "invalid line") + ". The first is "
+                + firstRejected);
         return sent == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
     }
 

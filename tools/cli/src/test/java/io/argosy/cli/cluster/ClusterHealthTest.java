@@ -417,6 +417,17 @@ final class ClusterHealthTest {
     }
 
     @Test
+    void oneMessageThatWasDeletedUnreadIsNotedInTheSingular() {
+        var lost = DeletedUnread.newBuilder().setGroup("slow").setTopic("load").setMessages(1);
+
+        ClusterHealth health = ClusterHealth.of(
+                new ClusterDescription(List.of(GROUP)),
+                List.of(seen(answer(1, "LEADER").addDeletedUnread(lost))));
+
+        assertThat(health.notes()).singleElement().asString().contains("1 unread message was deleted from topic load");
+    }
+
+    @Test
     void messagesThatWereDeletedUnreadAreNotedOncePerGroupAndTopic() {
         DeletedUnread lost = DeletedUnread.newBuilder()
                 .setGroup("slow")
@@ -432,9 +443,8 @@ final class ClusterHealthTest {
 
         assertThat(health.problems()).isEmpty();
         assertThat(health.notes())
-                .containsExactly(
-                        "consumer group slow: 9820 messages of topic load were deleted before the consumer group read them. argosy"
-                                + " group describe slow shows its offsets.");
+                .containsExactly("consumer group slow: 9,820 unread messages were deleted from topic load. argosy"
+                        + " group describe slow shows its offsets.");
     }
 
     @Test

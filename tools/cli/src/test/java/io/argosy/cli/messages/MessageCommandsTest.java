@@ -433,16 +433,17 @@ final class MessageCommandsTest {
         assertThat(sent.err())
                 .contains("1 of 3 messages failed, the first at line 2")
                 .contains("All other lines were sent; resend only those that failed: 2")
-                .contains("skipped 1 empty lines")
+                .containsPattern("skipped 1 empty line\\b")
                 .doesNotContain("--skip-lines");
         assertThat(run("consume", "mixed", "--until-end").out().lines()).hasSize(2);
         Run oneWay = run("produce", "others", "--oneway", "-f", file.toString());
         assertThat(oneWay.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(oneWay.out()).startsWith("sent 2 ");
-        assertThat(oneWay.err()).contains("skipped 1 invalid line(s). The first is line 2: ");
+        assertThat(oneWay.err()).contains("skipped 1 invalid line. The first is line 2: ");
         Run few = run("consume", "mixed", "-g", "few", "-n", "3", "--idle", "1s");
         assertThat(few.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(few.err()).contains("received 2 of 3 messages");
+        assertThat(run("consume", "mixed", "-n", "1", "--quiet").out().lines()).containsExactly("1 message");
     }
 
     @Test

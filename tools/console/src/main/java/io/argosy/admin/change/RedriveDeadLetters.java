@@ -76,8 +76,8 @@ public record RedriveDeadLetters(
         otherGroups.forEach(body.putArray("otherGroups")::add);
         List<String> notes = new ArrayList<>();
         if (retried > 0) {
-            notes.add("note: the destination of " + retried + " of these messages is " + ResourceNames.RETRY_PREFIX
-                    + group + ", which only the remoting consumers of " + group + " read");
+            notes.add("note: the destination of " + TextFormatting.number(retried) + " of these messages is "
+                    + ResourceNames.RETRY_PREFIX + group + ", which only the remoting consumers of " + group + " read");
         }
         return new ChangeResult("DeadLettersRedriven", body, text(count, otherGroups), notes);
     }

@@ -69,8 +69,12 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
                 .put("skipped", skipped);
         body.set("queues", FIELDS.array(queues));
         String summary = TextFormatting.format(
-                "%s: consumer group %s receives %,d messages of %s again and skips %,d unread messages",
-                request.getDryRun() ? "dry run, nothing was changed" : "done", group, again, topic, skipped);
+                "%s: consumer group %s receives %s of %s again and skips %s",
+                request.getDryRun() ? "dry run, nothing was changed" : "done",
+                group,
+                TextFormatting.count(again, "message"),
+                topic,
+                TextFormatting.count(skipped, "unread message"));
         return new ChangeResult(
                 "ConsumerGroupSought",
                 body,

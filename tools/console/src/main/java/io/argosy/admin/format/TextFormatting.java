@@ -15,6 +15,11 @@ public final class TextFormatting {
         return number(value) + " " + thing + (value == 1 ? "" : "s");
     }
 
+    /** Formats a count as the subject of a passive sentence, such as "1 message was" or "5,000 messages were". */
+    public static String countWere(long value, String thing) {
+        return count(value, thing) + (value == 1 ? " was" : " were");
+    }
+
     /** Like {@code String.format}, but independent of the user's locale. */
     @FormatMethod
     public static String format(String format, @Nullable Object... values) {

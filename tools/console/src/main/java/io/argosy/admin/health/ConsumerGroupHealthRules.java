@@ -392,8 +392,9 @@ public final class ConsumerGroupHealthRules {
     private HealthIssue absent(AbsentFilter filter) {
         return issue(
                 HealthIssueKind.ABSENT_FILTER,
-                number(filter.getMessages()) + " messages of " + filter.getTopic()
-                        + " match a filter that no connected consumer uses: " + filter.getExpression(),
+                count(filter.getMessages(), "message") + " of " + filter.getTopic()
+                        + (filter.getMessages() == 1 ? " matches" : " match")
+                        + " a filter that no connected consumer uses: " + filter.getExpression(),
                 "Start a consumer with this filter, or drop the filter: argosy group drop-filter "
                         + last(facts.name(), filter.getTopic(), filter.getExpression()),
                 figures()

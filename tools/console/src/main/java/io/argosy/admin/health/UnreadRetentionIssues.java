@@ -128,8 +128,7 @@ public final class UnreadRetentionIssues {
         return new HealthIssue(
                 HealthIssueKind.DEAD_LETTERS_DELETED,
                 group,
-                TextFormatting.count(messages, "dead letter") + (messages == 1 ? " was" : " were")
-                        + " deleted without being redriven.",
+                TextFormatting.countWere(messages, "dead letter") + " deleted without being redriven.",
                 "Redrive dead letters sooner, or increase the retention or the reserve of topic " + topic + ".",
                 JsonDocuments.object().put("group", group).put("topic", topic).put("messages", messages));
     }
@@ -169,8 +168,8 @@ public final class UnreadRetentionIssues {
         return new HealthIssue(
                 HealthIssueKind.LOST_UNREAD,
                 lost.getGroup(),
-                lost.getMessages() + " messages of topic " + lost.getTopic()
-                        + " were deleted before the consumer group read them.",
+                TextFormatting.countWere(lost.getMessages(), "unread message") + " deleted from topic "
+                        + lost.getTopic() + ".",
                 "argosy group describe " + ShellQuoting.quoteLast(lost.getGroup()) + " shows its offsets.",
                 JsonDocuments.object()
                         .put("group", lost.getGroup())
