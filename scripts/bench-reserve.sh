@@ -18,7 +18,7 @@ five minutes on two idle cores. The script needs 12 GB of free disk space, and d
                        memory      the broker's memory with a full pool of 100 MiB and of 1 GiB
   --rate MB          latency: the load in MB/s (default 40)
   --queues N         accounting: the number of queues (default 64)
-  --rounds N         rounds per part (default 12 for accounting, 4 for latency; memory has one)
+  --rounds N         rounds per part (default 8 for each half of accounting, 4 for latency; memory has one)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-reserve)
   --base-port PORT   first of the 60 ports that the servers use (default 24800)

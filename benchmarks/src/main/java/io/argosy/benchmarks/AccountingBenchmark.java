@@ -9,11 +9,15 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Measures the cost of counting the bytes of each topic. It loads two brokers in turn: one at the feature level that
- * introduced the accounting, and one that is held at the level before. docs/reference/benchmarks.md describes the
- * method.
+ * Measures the cost of counting the bytes of each topic. It loads two brokers in turn, both held at the feature level
+ * before the accounting. Halfway through, it raises the level of one of them, the subject. The other is the control.
+ *
+ * <p>Two brokers with the same settings can run at very different speeds for minutes, so comparing them says little
+ * about the accounting. The result is therefore the change in the ratio of subject to control.
+ * docs/reference/benchmarks.md describes the method.
  *
  * @param queues the number of queues to which the producer sends in turn
+ * @param rounds the number of rounds before the level is raised, and again afterwards
  * @param scale the factor by which durations are multiplied
  */
 record AccountingBenchmark(Path work, int basePort, int queues, int rounds, double scale) {
@@ -21,57 +25,81 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
     private static final int LEVEL_WITHOUT_ACCOUNTING = 15;
     private static final String TOPIC = "accounting";
     private static final int BODY_BYTES = 1024;
-    private static final int WARM_UP_ROUNDS = 16;
-    private static final double ROUND_SECONDS = 4;
+    private static final double ROUND_SECONDS = 2;
+    private static final int WARM_UP_ROUNDS = 10;
+
+    /** The unmeasured rounds after the level is raised, in which the subject's log replaces its older entries. */
+    private static final int SETTLING_ROUNDS = 3;
 
     /** The threads that run the accounting: the applier counts the bytes, and retention computes the backlogs. */
     private static final List<String> THREADS = List.of("raft-applier", "housekeeping");
 
     /**
-     * The result of one broker in one round.
+     * The result of one broker in one round. CPU times are per message.
      *
-     * @param threadsMicros the part of the CPU time per message that {@link #THREADS} use
+     * @param threadsMicros the part of {@code serverMicros} that {@link #THREADS} use
      */
-    private record Run(double messagesPerSecond, double microsPerMessage, double threadsMicros) {}
+    private record Run(double messagesPerSecond, double clientMicros, double serverMicros, double threadsMicros) {}
 
-    private record Round(Run without, Run with) {}
+    private record Round(Run control, Run subject) {
+
+        double ratio(ToDoubleFunction<Run> figure) {
+            return figure.applyAsDouble(subject) / figure.applyAsDouble(control);
+        }
+    }
 
     void run() throws Exception {
-        List<Round> results = new ArrayList<>();
+        List<Round> before;
+        List<Round> after;
         try (ScriptedCluster held = new ScriptedCluster(work.resolve("held"), basePort + 40, 1);
-                ScriptedCluster current = new ScriptedCluster(work.resolve("primary"), basePort, 1)) {
-            held.holdFeatureLevel(LEVEL_WITHOUT_ACCOUNTING);
-            try (LoadedBroker without = new LoadedBroker(held);
-                    LoadedBroker with = new LoadedBroker(current)) {
-                for (int round = 1 - WARM_UP_ROUNDS; round <= rounds; round++) {
-                    // Alternate the order, so that a trend favors neither broker.
-                    Run first = (round % 2 == 0 ? with : without).measure(round);
-                    Run second = (round % 2 == 0 ? without : with).measure(round);
-                    if (round > 0) {
-                        results.add(round % 2 == 0 ? new Round(second, first) : new Round(first, second));
-                    }
-                }
-                if (without.level() != LEVEL_WITHOUT_ACCOUNTING || with.level() <= LEVEL_WITHOUT_ACCOUNTING) {
-                    throw new IOException("the brokers ran at the levels " + without.level() + " and " + with.level());
-                }
+                ScriptedCluster raised = new ScriptedCluster(work.resolve("primary"), basePort, 1);
+                LoadedBroker control = new LoadedBroker("control", held);
+                LoadedBroker subject = new LoadedBroker("subject", raised)) {
+            before = measure(control, subject, WARM_UP_ROUNDS, false);
+            raised.argosy("raft", "features", "--raise");
+            after = measure(control, subject, SETTLING_ROUNDS, true);
+        }
+        summarize("messages/s", before, after, Run::messagesPerSecond);
+        summarize("client CPU microseconds per message", before, after, Run::clientMicros);
+        summarize("server CPU microseconds per message", before, after, Run::serverMicros);
+        summarize("of these, in the applier and retention", before, after, Run::threadsMicros);
+    }
+
+    /** Runs the unmeasured rounds, and then runs and returns the measured ones. */
+    private List<Round> measure(LoadedBroker control, LoadedBroker subject, int unmeasured, boolean subjectCounts)
+            throws Exception {
+        List<Round> results = new ArrayList<>();
+        for (int round = 1 - unmeasured; round <= rounds; round++) {
+            // Alternate the order, so that a trend favors neither broker.
+            boolean subjectFirst = round % 2 == 0;
+            Run first = (subjectFirst ? subject : control).measure(round);
+            Run second = (subjectFirst ? control : subject).measure(round);
+            if (round > 0) {
+                results.add(subjectFirst ? new Round(second, first) : new Round(first, second));
             }
         }
-        summarize("messages/s", results, Run::messagesPerSecond);
-        summarize("CPU microseconds per message", results, Run::microsPerMessage);
-        summarize("of these, in the applier and retention", results, Run::threadsMicros);
+        if (control.countsBytes() || subject.countsBytes() != subjectCounts) {
+            throw new IOException("the brokers ran at the levels " + control.level() + " and " + subject.level());
+        }
+        return results;
     }
 
-    private static void summarize(String name, List<Round> rounds, ToDoubleFunction<Run> figure) {
+    private static void summarize(String name, List<Round> before, List<Round> after, ToDoubleFunction<Run> figure) {
         System.out.println("    " + name);
-        print("without accounting", rounds, round -> figure.applyAsDouble(round.without));
-        print("with accounting", rounds, round -> figure.applyAsDouble(round.with));
-        print("difference", rounds, round -> figure.applyAsDouble(round.with) - figure.applyAsDouble(round.without));
-        print(
-                "change, %",
-                rounds, round -> 100 * figure.applyAsDouble(round.with) / figure.applyAsDouble(round.without) - 100);
+        double ratioBefore = printPhase("before", before, figure);
+        double ratioAfter = printPhase("after", after, figure);
+        System.out.printf(Locale.ROOT, "      change of the ratio: %+.1f %%%n", 100 * ratioAfter / ratioBefore - 100);
     }
 
-    private static void print(String name, List<Round> rounds, ToDoubleFunction<Round> figure) {
+    /** Prints the figure for both brokers, and returns the median ratio of subject to control. */
+    private static double printPhase(String phase, List<Round> rounds, ToDoubleFunction<Run> figure) {
+        print(phase + ", control", rounds, round -> figure.applyAsDouble(round.control));
+        print(phase + ", subject", rounds, round -> figure.applyAsDouble(round.subject));
+        return print(phase + ", ratio", rounds, round -> round.ratio(figure));
+    }
+
+    /** Prints the median and the range, and returns the median. */
+    private static double print(String name, List<Round> rounds, ToDoubleFunction<Round> figure) {
         MedianAndRange values =
                 MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
         System.out.printf(
@@ -81,16 +109,20 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
                 values.median(),
                 values.min(),
                 values.max());
+        return values.median();
     }
 
     private final class LoadedBroker implements AutoCloseable {
 
+        private final String role;
         private final ScriptedCluster cluster;
         private final Driver driver;
         private final Driver.Sender sender;
 
-        LoadedBroker(ScriptedCluster cluster) throws Exception {
+        LoadedBroker(String role, ScriptedCluster cluster) throws Exception {
+            this.role = role;
             this.cluster = cluster;
+            cluster.holdFeatureLevel(LEVEL_WITHOUT_ACCOUNTING);
             cluster.start(Map.of("ARGOSY_RAFT_MAX_BYTES", "4GiB"));
             driver = cluster.openDriver();
             driver.createTopic(TOPIC, queues);
@@ -103,7 +135,11 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
                     .intValue();
         }
 
-        /** Sends at maximum speed for one round. Rounds below 1 are the warm-up. */
+        boolean countsBytes() throws IOException, InterruptedException {
+            return level() > LEVEL_WITHOUT_ACCOUNTING;
+        }
+
+        /** Sends at maximum speed for one round. Rounds below 1 are not printed. */
         Run measure(int round) throws Exception {
             LoadStatistics statistics = new LoadStatistics();
             double threadsBefore = threadSeconds();
@@ -119,19 +155,21 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
             if (used.failures() > 0) {
                 throw new IOException(used.failures() + " sends have failed: " + statistics.firstFailure());
             }
-            double seconds = used.client() + used.serversTotal();
             Run run = new Run(
                     used.rate(),
-                    1e6 * seconds / used.messages(),
+                    1e6 * used.client() / used.messages(),
+                    1e6 * used.serversTotal() / used.messages(),
                     1e6 * (threadSeconds() - threadsBefore) / used.messages());
             if (round > 0) {
                 System.out.printf(
                         Locale.ROOT,
-                        "    round %2d, level %d: %,8.0f messages/s, %.2f CPU microseconds each, applier and retention %.3f, other load %.0f %%%n",
+                        "    round %2d, %s at level %d: %,8.0f messages/s, CPU microseconds each: client %.2f, server %.2f, applier and retention %.3f, other load %.0f %%%n",
                         round,
+                        role,
                         level(),
                         run.messagesPerSecond,
-                        run.microsPerMessage,
+                        run.clientMicros,
+                        run.serverMicros,
                         run.threadsMicros,
                         100 * used.othersShare());
             }

@@ -40,7 +40,7 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
                                     options.directory(),
                                     options.basePort(),
                                     queues,
-                                    options.roundsOr(12),
+                                    options.roundsOr(8),
                                     options.scale())
                             .run();
                 case LATENCY -> pool.latency(options.megabytesPerSecondOr(40), options.roundsOr(4));
