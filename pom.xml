@@ -67,8 +67,9 @@
     <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</argLine>
     <!-- Test JVMs of one module that run at the same time: one per two cores, because each JVM must warm up. -->
     <argosy.forks>0.5C</argosy.forks>
-    <!-- Each module belongs to one of three test suites, which scripts/verify.sh runs in parallel. The default is "unit". -->
+    <!-- Each module belongs to one of four test suites, which scripts/verify.sh runs in parallel. The default is "unit". -->
     <argosy.skip.unit>false</argosy.skip.unit>
+    <argosy.skip.servers>false</argosy.skip.servers>
     <argosy.skip.embedded>false</argosy.skip.embedded>
     <argosy.skip.processes>false</argosy.skip.processes>
     <argosy.skip>${argosy.skip.unit}</argosy.skip>
@@ -377,6 +378,8 @@
           <version>3.6.1</version>
           <configuration>
             <forkCount>${argosy.forks}</forkCount>
+            <!-- Bytecode verification takes a tenth of a JVM's warm-up. Integration tests and servers keep it. -->
+            <argLine>${argLine} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
             <!-- The default order depends on the file system. -->
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
@@ -420,10 +423,10 @@
               <includes>
                 <include>src/*/java/**/*.java</include>
               </includes>
+              <!-- It also sorts the imports and removes unused ones. -->
               <palantirJavaFormat>
                 <version>2.103.0</version>
               </palantirJavaFormat>
-              <removeUnusedImports/>
             </java>
           </configuration>
         </plugin>

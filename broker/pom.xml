@@ -11,8 +11,7 @@
   <description>The replicated state machine and the services on it</description>
 
   <properties>
-    <!-- The tests run long enough for one JVM per core. -->
-    <argosy.forks>1C</argosy.forks>
+    <argosy.skip>${argosy.skip.servers}</argosy.skip>
   </properties>
 
   <dependencies>

@@ -13,7 +13,6 @@
   <properties>
     <!-- The cluster of the tests lives for seconds: the second compiler would only take time from it. -->
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Drocketmq.log.level=WARN -Drocketmq.log.root=${project.build.directory}/official-client</argLine>
-    <!-- The suite "processes" is the shortest. -->
     <argosy.skip>${argosy.skip.processes}</argosy.skip>
   </properties>
 

@@ -10,6 +10,10 @@
   <name>Argosy :: namesrv</name>
   <description>Routes: who leads which group, which topics live where</description>
 
+  <properties>
+    <argosy.skip>${argosy.skip.servers}</argosy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.argosy</groupId>

@@ -10,11 +10,6 @@
   <name>Argosy :: raft</name>
   <description>Consensus over opaque entries: core, log, hard state, transport, node</description>
 
-  <properties>
-    <!-- The tests run long enough for one JVM per core. -->
-    <argosy.forks>1C</argosy.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.argosy</groupId>

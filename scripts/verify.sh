@@ -25,7 +25,9 @@ for argument in "$@"; do
     *) options+=("$argument") ;;
   esac
 done
-if [[ " $* " != *" -Dargosy.long=true "* ]]; then
+long_run=no
+[[ " $* " != *" -Dargosy.long=true "* ]] || long_run=yes
+if [ "$long_run" = no ]; then
   # A test that hangs fails with its stack trace, and the run continues.
   options=(-Djunit.jupiter.execution.timeout.default=5m "${options[@]}")
 elif [[ " $* " != *" -Dargosy.firstSeed="* ]]; then
@@ -78,7 +80,7 @@ progress() {
 suite() {
   local name=$1 own=$2 other skipped=()
   shift 2
-  for other in unit embedded processes; do
+  for other in unit servers embedded processes; do
     [ "$other" = "$own" ] || skipped+=("-Dargosy.skip.$other=true")
   done
   stage "$name" -Pprebuilt --fail-never "${skipped[@]}" "$@" failsafe:integration-test failsafe:verify
@@ -87,18 +89,26 @@ suite() {
 say "building"
 if [ "$setup" = yes ]; then { scripts/setup-tests.sh </dev/null | sed 's/^/    /' || true; } & fi
 stage build -T 1C -DskipTests pre-integration-test &
+build=$!
 prepared=$(jobs -p)
-# Most modules depend on each other, so the build leaves a core to the formatter.
-stage format -pl tools/lint spotless:check@format &
+# Most modules depend on each other, so the build leaves a core to the formatter, and then to the linter.
+{
+  stage format -pl tools/lint spotless:check@format
+  # The linter needs only the classes of proto, which are complete when the build reaches tools/lint.
+  while kill -0 "$build" 2>/dev/null && ! grep -qs 'Building Argosy :: lint' "$logs/build.log"; do sleep 1; done
+  stage lint -Pprebuilt -pl tools/lint -am compile compiler:testCompile@lint
+} &
 # shellcheck disable=SC2086
 wait $prepared
 
-stages=(build format)
+stages=(build format lint)
 if [ -e "$logs/build.passed" ]; then
   say "testing"
-  # The unit tests keep the cores busy, and the other two suites mostly wait. The linter runs at a low priority.
+  # The suites take about equally long, and often wait. The linter runs at a low priority and uses the idle time.
   suite unit-tests unit test &
   suites=$!
+  suite server-tests servers test &
+  suites+=" $!"
   suite embedded-tests embedded test &
   suites+=" $!"
   {
@@ -108,11 +118,13 @@ if [ -e "$logs/build.passed" ]; then
     suite process-tests processes test -DexcludedGroups=alone
   } &
   suites+=" $!"
-  stage lint -Pprebuilt -pl tools/lint -am compile compiler:testCompile@lint &
   # shellcheck disable=SC2086
   wait $suites
-  suite chaos-tests processes test-compile -Dgroups=alone &
-  stages+=(lint unit-tests embedded-tests process-tests chaos-tests)
+  stages+=(unit-tests server-tests embedded-tests process-tests)
+  if [ "$long_run" = yes ]; then
+    suite chaos-tests processes test-compile -Dgroups=alone &
+    stages+=(chaos-tests)
+  fi
 fi
 wait
 

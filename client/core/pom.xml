@@ -11,10 +11,6 @@
   <name>Argosy :: client</name>
   <description>The Java client without its libraries, for the other modules; programs get it packed, from client/shaded/</description>
 
-  <properties>
-    <argosy.skip>${argosy.skip.embedded}</argosy.skip>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.argosy</groupId>

@@ -13,7 +13,8 @@
 
   <properties>
     <shaded>io.argosy.shaded.test</shaded>
-    <argosy.skip>${argosy.skip.embedded}</argosy.skip>
+    <!-- This choice makes the suites about equally long. -->
+    <argosy.skip>${argosy.skip.processes}</argosy.skip>
   </properties>
 
   <!-- Applications get those of packaging/src/maven/argosy-test.xml. -->

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The Argosy half of the side-by-side suite. {@link SideBySideRocketMqIT} is the other half. It runs alone, because the
- * clients have fixed timeouts of a few seconds.
+ * clients have fixed timeouts of a few seconds, so {@code scripts/verify.sh} includes it only in the long run.
  */
 @Tag("alone")
 class SideBySideIT {
