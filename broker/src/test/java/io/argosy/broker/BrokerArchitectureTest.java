@@ -2,10 +2,8 @@ package io.argosy.broker;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static io.argosy.broker.ProductionClasses.CLASSES;
 
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import io.argosy.broker.leader.core.CommandProposer;
 import java.io.File;
 import java.io.FileInputStream;
@@ -29,10 +27,6 @@ import org.junit.jupiter.api.Test;
 class BrokerArchitectureTest {
 
     private static final String ROOT = "io.argosy.broker";
-
-    private static final JavaClasses CLASSES = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages(ROOT);
 
     private static final String[] LOG = {ROOT + ".log"};
     private static final String[] STATE = packages("state");

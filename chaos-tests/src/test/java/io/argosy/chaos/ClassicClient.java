@@ -72,6 +72,9 @@ final class ClassicClient implements AutoCloseable {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
+                // Bytecode verification takes a tenth of the start, and would only check the client's libraries.
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote",
                 "-Xmx128m",
                 "-cp",
                 program + ":" + libraries(version) + "/*"));

@@ -47,6 +47,8 @@ class UpgradeIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "orders";
+    private static final String LONG_RUN =
+            "SKIPPED: the ordinary run upgrades from level 10; run it with scripts/verify.sh -Dargosy.long=true";
 
     /**
      * Clients as they come in the long run; else their calls outlast a pause of a process on a busy machine. Either way
@@ -215,6 +217,7 @@ class UpgradeIT {
     }
 
     @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
     void noCallFailsWhileServersAreUpdatedAndGetAnotherSecret() throws Exception {
         start(Release.LEVEL_7, "upgrade");
         now.argosy("topic", "create", TOPIC);
@@ -239,7 +242,7 @@ class UpgradeIT {
 
     /** Today's client also runs here: it meets leaders and relays that do not know its newer requests. */
     @Test
-    void noCallFailsDuringARollingUpgradeFromLevel10() throws Exception {
+    void noCallFailsDuringARollingUpgradeFromLevel10AndAChangeOfTheSecret() throws Exception {
         start(Release.LEVEL_10, "upgrade-10");
         raiseFeatureLevelTo(10);
         now.argosy("topic", "create", TOPIC);
@@ -263,6 +266,7 @@ class UpgradeIT {
             update(shop);
             raiseFeatureLevelTo(Feature.LEVEL_SUPPORTED);
             shop.worksOn();
+            changeSecret(shop);
             shop.finish();
             await().atMost(PATIENCE).until(() -> shipped.containsAll(shop.sent));
         }
@@ -279,11 +283,7 @@ class UpgradeIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(
-            named = "argosy.long",
-            matches = "true",
-            disabledReason =
-                    "SKIPPED: the test above holds the promise; run it with scripts/verify.sh -Dargosy.long=true")
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = LONG_RUN)
     void nothingChangesForClientsWithoutUsersAndTls() throws Exception {
         start(Release.LEVEL_7, "upgrade-open");
         try (Shop shop = new Shop(client(false))) {

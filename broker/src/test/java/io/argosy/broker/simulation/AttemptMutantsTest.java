@@ -1,6 +1,7 @@
 package io.argosy.broker.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.argosy.raft.mutants.SourceChange;
 import java.lang.reflect.Constructor;
@@ -9,6 +10,7 @@ import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -27,6 +29,10 @@ class AttemptMutantsTest {
      * @param test that must fail, Class.method
      */
     record Mutant(String what, String file, String from, String to, String test) {
+        SourceChange change() {
+            return new SourceChange("io.argosy.broker.", file, from, to);
+        }
+
         @Override
         public String toString() {
             return what;
@@ -171,8 +177,19 @@ class AttemptMutantsTest {
 
     @ParameterizedTest
     @MethodSource("mutants")
+    void compiles(Mutant mutant) {
+        assertThatCode(mutant.change()::load).doesNotThrowAnyException();
+    }
+
+    @ParameterizedTest
+    @MethodSource("mutants")
+    @EnabledIfSystemProperty(
+            named = "argosy.long",
+            matches = "true",
+            disabledReason =
+                    "SKIPPED: loads the broker's classes for each mutant; run it with scripts/verify.sh -Dargosy.long=true")
     void isNoticed(Mutant mutant, @TempDir Path folder) throws Exception {
-        SourceChange change = new SourceChange("io.argosy.broker.", mutant.file, mutant.from, mutant.to);
+        SourceChange change = mutant.change();
         int dot = mutant.test.lastIndexOf('.');
         String test = "io.argosy.broker." + mutant.test.substring(0, dot);
         String method = mutant.test.substring(dot + 1);

@@ -23,7 +23,7 @@ final class ClientFaultRecoveryTest {
     /** A call that waits for messages gives up after this, if no other replica leads. */
     private static final Duration LONG_POLLING = Duration.ofSeconds(23);
 
-    private static final int SEEDS = Integer.getInteger("argosy.seeds", 25);
+    private static final int SEEDS = Integer.getInteger("argosy.seeds", Boolean.getBoolean("argosy.long") ? 25 : 10);
     private static final int FIRST_SEED = Integer.getInteger("argosy.firstSeed", 1);
 
     @Test

@@ -2,7 +2,9 @@ package io.argosy.raft.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.argosy.raft.storage.Share;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -10,13 +12,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Some seeds, others with each commit, and those that once found something. More of them: {@code scripts/simulate.sh}.
- */
+/** Runs a few consecutive seeds, and the seeds that have exposed a bug. {@code scripts/simulate.sh} runs more. */
 @ExtendWith(SilentReplicas.class)
 class SeedsTest {
 
-    private static final long SEEDS = Boolean.getBoolean("argosy.long") ? 100 : 15;
+    private static final long SEEDS = Boolean.getBoolean("argosy.long") ? 100 : 8;
 
     /** Among so many, each kind of fault happens. */
     private static final long ENOUGH_SEEDS = 100;
@@ -63,7 +63,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {6, 45, 50, 73, 155})
     void entriesFoundWhenALogOpensAreDurable(long seed) {
-        assertThatSeed(seed, AS_THEY_RAN);
+        assertThatSampledSeed(seed);
     }
 
     /**
@@ -81,7 +81,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {11, 19, 371, 496, 3877, 222276, 222790, 300540, 602986, 627397})
     void laggingOrCorruptReplicaIsRepaired(long seed) {
-        assertThatSeed(seed, AS_THEY_RAN);
+        assertThatSampledSeed(seed);
     }
 
     /**
@@ -95,7 +95,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {180, 232, 403, 748, 618903, 620213})
     void misplacedSectorsAreFoundAndRepairedWhileTheLogChanges(long seed) {
-        assertThatSeed(seed, AS_THEY_RAN);
+        assertThatSampledSeed(seed);
     }
 
     /**
@@ -106,7 +106,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {2344, 2581, 3439, 208397, 220205, 224284})
     void theFrontOfTheLogIsRepairedLikeTheRest(long seed) {
-        assertThatSeed(seed, AS_THEY_RAN);
+        assertThatSampledSeed(seed);
     }
 
     /**
@@ -190,6 +190,13 @@ class SeedsTest {
     @Test
     void seed279Passes() {
         assertThatSeed(279, AS_THEY_RAN);
+    }
+
+    private static void assertThatSampledSeed(long seed) {
+        assumeTrue(
+                Share.takes(seed, 4),
+                "SKIPPED: one of several seeds of this test; run it with scripts/verify.sh -Dargosy.long=true");
+        assertThatSeed(seed, AS_THEY_RAN);
     }
 
     private static World assertThatSeed(long seed, Set<FaultClass> without) {

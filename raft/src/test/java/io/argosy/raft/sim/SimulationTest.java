@@ -14,7 +14,7 @@ class SimulationTest {
 
     static LongStream seeds() {
         long first = Long.getLong("argosy.firstSeed", 1);
-        return LongStream.range(first, first + Long.getLong("sim.seeds", Boolean.getBoolean("argosy.long") ? 50 : 16));
+        return LongStream.range(first, first + Long.getLong("sim.seeds", Boolean.getBoolean("argosy.long") ? 50 : 8));
     }
 
     @ParameterizedTest

@@ -70,15 +70,18 @@ class FullDiskDetectionTest {
     /** The locale is made here: few machines have more than their own. */
     private Map<String, String> germanEnvironment() throws Exception {
         assumeTrue(Files.exists(Path.of("/usr/share/i18n/locales/de_DE")), "this system cannot make a German locale");
+        // Compiling a UTF-8 locale takes seconds.
+        String charset = Boolean.getBoolean("argosy.long") ? "UTF-8" : "ISO-8859-1";
+        String locale = "de_DE." + charset;
         run(
                 Map.of(),
                 "localedef",
                 "-i",
                 "de_DE",
                 "-f",
-                "UTF-8",
-                folder.resolve("de_DE.UTF-8").toString());
-        return Map.of("LOCPATH", folder.toString(), "LC_ALL", "de_DE.UTF-8");
+                charset,
+                folder.resolve(locale).toString());
+        return Map.of("LOCPATH", folder.toString(), "LC_ALL", locale);
     }
 
     private static String run(Map<String, String> environment, String... command) throws Exception {

@@ -227,7 +227,7 @@ class PatchCrashTest {
         writeAStory().close();
         FaultyDisk sound = disk;
         for (int at = 0; at < 15_000; at += 61) {
-            if (!Share.takes(at, 3)) {
+            if (!Share.takes(at, 6)) {
                 continue;
             }
             for (int way = 0; way < 2; way++) {
@@ -304,8 +304,8 @@ class PatchCrashTest {
         }
         // Entry 1 comes from the store's identity.
         indexes.removeIf(index -> index < Math.max(2, first) || index > before.size());
-        // A third of them, another with each commit, and the last, which every operation can cut.
-        indexes.removeIf(index -> !Share.takes(index, 3) && index != before.size());
+        // The last index always stays, because every operation can interrupt its truncation.
+        indexes.removeIf(index -> !Share.takes(index, 6) && index != before.size());
         for (long index : indexes) {
             boolean finished = false;
             for (int cut = 1; !finished; cut++) {

@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
-/** The part of a long loop that this run takes: another one with each commit, and all of it in a long run. */
-final class Share {
+/** Selects the cases of a long loop that this run tests. The first seed chooses them, and the long run tests all. */
+public final class Share {
 
     private static final boolean ALL = Boolean.getBoolean("argosy.long");
     private static final long TURN = Long.getLong("argosy.firstSeed", 1);
@@ -9,7 +9,7 @@ final class Share {
     private Share() {}
 
     /** Whether the case with this number is run, if one of so many is. */
-    static boolean takes(long number, int oneOf) {
+    public static boolean takes(long number, int oneOf) {
         return ALL || Math.floorMod(number - TURN, oneOf) == 0;
     }
 }

@@ -239,7 +239,7 @@ class SnapshotStoreTest {
         for (Path file : files) {
             int size = whole.content(file).length;
             for (int at = 0; at < size; at++) {
-                if (!Share.takes(at, 3)) {
+                if (!Share.takes(at, 7)) {
                     continue;
                 }
                 FaultyDisk flipped = whole.copy();
