@@ -12,8 +12,8 @@ import java.util.function.ToDoubleFunction;
  * Measures the cost of counting the bytes of each topic. It loads two brokers in turn, both held at the feature level
  * before the accounting. Halfway through, it raises the level of one of them, the subject. The other is the control.
  *
- * <p>Two brokers with the same settings can run at very different speeds for minutes, so comparing them says little
- * about the accounting. The result is therefore the change in the ratio of subject to control.
+ * <p>The result is the change in the ratio of subject to control, which cancels a constant difference between the two
+ * processes. The ratio before the change also shows how much two equal brokers differ on the machine.
  * docs/reference/benchmarks.md describes the method.
  *
  * @param queues the number of queues to which the producer sends in turn
@@ -25,7 +25,13 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
     private static final int LEVEL_WITHOUT_ACCOUNTING = 15;
     private static final String TOPIC = "accounting";
     private static final int BODY_BYTES = 1024;
+
+    /**
+     * The length of one broker's turn. It must be short, because a machine's speed can vary in a cycle. Turns of 4
+     * seconds repeat their order every 16 seconds, so a cycle of that length would always slow down the same broker.
+     */
     private static final double ROUND_SECONDS = 2;
+
     private static final int WARM_UP_ROUNDS = 10;
 
     /** The unmeasured rounds after the level is raised, in which the subject's log replaces its older entries. */
