@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
  * one extra segment.
  *
  * <p>While backup is on, a trim stops at the last entry that is known to be in the backup. Only a trim by size at the
- * hard threshold goes further, so that sends never wait for the backup. Applying that trim records a gap.
+ * hard threshold goes further, so that sends never wait for the backup. Applying that trim records a gap. The backup
+ * postpones only the deletion: messages are copied and topics are rejected as if the trim took place (docs/adr/0061).
  */
 public final class LogRetention {
 
@@ -65,6 +66,9 @@ public final class LogRetention {
      * replicated through the log, so the log grows before it shrinks.
      */
     private static final double KEPT_SHARE_MAX = 0.04;
+
+    /** The same limit while a trim waits for the backup and the log is near the hard threshold or above it. */
+    private static final double KEPT_SHARE_MIN = 0.01;
 
     private static final long KEPT_BYTES_MAX = 256L << 20;
 
@@ -294,10 +298,14 @@ public final class LogRetention {
         long bySize = 0;
         Optional<SizeTrim> sizeTrim = Optional.empty();
         if (share >= config.trimShare()) {
-            long wanted = bySize(status, share, logBytesMax);
+            long wanted = indexToShrinkTo(config.trimShare() - MARGIN, status, logBytesMax);
             waitingForBackup = wanted > archivedIndex;
-            sizeTrim = Optional.of(
-                    plan(share >= config.trimHardShare() ? wanted : Math.min(wanted, archivedIndex), share));
+            if (share >= config.trimHardShare() && !waitingForBackup) {
+                // The larger margin is not worth a gap in the backup.
+                wanted = Math.min(
+                        indexToShrinkTo(config.trimHardShare() - MARGIN_HARD, status, logBytesMax), archivedIndex);
+            }
+            sizeTrim = Optional.of(plan(wanted, status, share, logBytesMax));
             bySize = sizeTrim.get().upToIndex;
         }
         long byAge = ageIsDue || stoppedShort ? Math.min(byAge(status, now), archivedIndex) : 0;
@@ -323,11 +331,13 @@ public final class LogRetention {
         // Only a trim by size deletes messages that have not expired, so only that one saves or drops unread messages.
         Optional<TrimPlan> plan =
                 bySize > Math.max(byAge, queues.trimIndex()) ? sizeTrim.map(SizeTrim::plan) : Optional.empty();
-        long copyBytesMax = Math.min(KEPT_BYTES_MAX, (long) (KEPT_SHARE_MAX * logBytesMax));
+        long copyBytesMax = Math.min(KEPT_BYTES_MAX, (long) (copyShare(share) * logBytesMax));
+        long deletableIndex = share >= config.trimHardShare() ? Long.MAX_VALUE : Math.max(archivedIndex, queues.trimIndex());
         // The steps below run later. If another leader has changed the state by then, the plan is out of date.
         BooleanSupplier planIsCurrent = () -> raft.status().term() == status.term();
-        LongConsumer trim = upToIndex -> {
-            stoppedShort = upToIndex < bounded;
+        LongConsumer trim = copiedIndex -> {
+            stoppedShort = copiedIndex < bounded;
+            long upToIndex = Math.min(copiedIndex, deletableIndex);
             if (upToIndex > queues.trimIndex() || floorsMove) {
                 propose(now, upToIndex, share, planIsCurrent);
             } else {
@@ -356,14 +366,23 @@ public final class LogRetention {
         }
     }
 
-    private long bySize(RaftStatus status, double share, long logBytesMax) {
+    /**
+     * Returns how much may be copied before the next trim, as a fraction of the maximum log size. A trim that waits for
+     * the backup begins at the hard threshold, so its copies must leave the space above that threshold to sends.
+     */
+    private double copyShare(double share) {
+        return waitingForBackup
+                ? Math.min(KEPT_SHARE_MAX, Math.max(KEPT_SHARE_MIN, config.trimHardShare() - share))
+                : KEPT_SHARE_MAX;
+    }
+
+    /** Returns the index of the trim that shrinks the log to the given fraction of its maximum size, or 0 for none. */
+    private long indexToShrinkTo(double targetShare, RaftStatus status, long logBytesMax) {
         long segmentBytes = config.segmentBytes();
         if (status.logBytes() <= segmentBytes) {
             return 0; // The log has only one segment, which cannot be deleted.
         }
-        double down =
-                share >= config.trimHardShare() ? config.trimHardShare() - MARGIN_HARD : config.trimShare() - MARGIN;
-        long excessBytes = status.logBytes() - (long) (down * logBytesMax);
+        long excessBytes = Math.max(0, status.logBytes() - (long) (targetShare * logBytesMax));
         long oneTrimMax = Math.max((long) (ONE_TRIM_MAX * status.logBytes()), segmentBytes);
         long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
         // Do not trim if the log has shrunk since its size was sampled. In that case the previous trim has just freed
@@ -378,15 +397,17 @@ public final class LogRetention {
      * Plans a trim by size. It ends before the unread messages that may be neither deleted nor saved, and the topics of
      * those messages start to reject sends.
      */
-    private SizeTrim plan(long wantedIndex, double share) {
+    private SizeTrim plan(long wantedIndex, RaftStatus status, double share, long logBytesMax) {
         ReserveAllocation allocation = reserves.refresh();
         TrimPlan plan = allocation.planTrim(Math.max(wantedIndex, queues.trimIndex()));
         List<TopicBacklog> blockers = plan.blockers();
-        gate.trimPlanned(blockers, allocation.reservedBytes() > 0, share);
-        long upToIndex = blockers.isEmpty()
-                ? wantedIndex
-                : Math.min(wantedIndex, blockers.get(0).oldestUnreadLogIndex() - 1);
-        return new SizeTrim(upToIndex, allocation, plan);
+        long blockedIndex = blockers.isEmpty() ? Long.MAX_VALUE : blockers.get(0).oldestUnreadLogIndex();
+        // After waiting for the backup, even a blocked trim can free enough space for all other topics.
+        long sufficientIndex =
+                indexToShrinkTo(config.trimHardShare() - LogSpaceGate.REOPEN_MARGIN, status, logBytesMax);
+        boolean staysFull = blockedIndex <= Math.max(sufficientIndex, queues.trimIndex());
+        gate.trimPlanned(blockers, staysFull && allocation.reservedBytes() > 0, share);
+        return new SizeTrim(Math.min(wantedIndex, blockedIndex - 1), allocation, plan);
     }
 
     private void propose(long nowMillis, long upToIndex, double share, BooleanSupplier planIsCurrent) {

@@ -30,7 +30,7 @@ public final class LogSpaceGate implements WriteGate {
      * Sends are rejected once the log's size reaches a threshold. To avoid flapping, they are accepted again only when
      * the size is this far below it. The value is a fraction of the log's capacity.
      */
-    private static final double REOPEN_MARGIN = 0.02;
+    static final double REOPEN_MARGIN = 0.02;
 
     private final RaftNode raft;
     private final RetentionConfig config;
@@ -117,9 +117,11 @@ public final class LogSpaceGate implements WriteGate {
      * Records the topics that block the trim by size that is due.
      *
      * @param blocking the blockers of the {@link TrimPlan}
+     * @param reservesAtRisk whether some topic has a reserve, and the blocked trim cannot shrink the log to below the
+     *     hard threshold
      * @param share the size of the log, as a fraction of its capacity
      */
-    void trimPlanned(List<TopicBacklog> blocking, boolean anyReserve, double share) {
+    void trimPlanned(List<TopicBacklog> blocking, boolean reservesAtRisk, double share) {
         Map<Integer, WriteBlockedTopic> before = blockers;
         Map<Integer, WriteBlockedTopic> now = new LinkedHashMap<>();
         blocking.forEach(backlog -> now.put(
@@ -139,7 +141,7 @@ public final class LogSpaceGate implements WriteGate {
         });
 
         double threshold = config.trimHardShare() - (reservedOnly.isPresent() ? REOPEN_MARGIN : 0);
-        boolean closes = anyReserve && !now.isEmpty() && share >= threshold;
+        boolean closes = reservesAtRisk && !now.isEmpty() && share >= threshold;
         if (closes && reservedOnly.isEmpty()) {
             reservedOnly = Optional.of("the log has reached " + Math.round(100 * config.trimHardShare())
                     + "% of its limit and cannot be trimmed, so only topics with a reserve accept messages");

@@ -1,0 +1,144 @@
+package io.argosy.broker.leader.retention;
+
+import static io.argosy.broker.state.command.FullLogPolicy.DELETE_OLDEST;
+import static io.argosy.broker.state.command.FullLogPolicy.REFUSE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.broker.LeaderUnderTest;
+import io.argosy.broker.leader.consume.Consumers;
+import io.argosy.broker.state.command.ConfigureBackup;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.TopicReserve;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicView;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Retention with a reserve pool, while the backup uploads nothing and therefore postpones every trim. */
+final class StalledBackupRetentionTest {
+
+    private static final int LOG_BYTES_MAX = 1_000_000;
+    private static final int PERCENT = LOG_BYTES_MAX / 100;
+
+    private final LeaderUnderTest leader = new LeaderUnderTest(new InMemoryStateStore());
+    private final LogCapacity capacity = LogCapacity.fixed(LOG_BYTES_MAX);
+    private final LogRetention retention = new LogRetention(
+            leader.raft,
+            leader.messageLog,
+            leader.state,
+            leader.proposals,
+            leader.reserves(capacity, group -> false),
+            new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues, leader.queues::trims, () -> 0),
+            (deleted, full, then) -> then.run(),
+            leader.copier(),
+            RetentionConfig.of(capacity, 2 * PERCENT),
+            leader.clock);
+
+    @BeforeEach
+    void createTopicsAndEnableTheBackup() {
+        leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
+        leader.commit(new ConfigureBackup(leader.nowMillis.get(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
+        create("clicks", DELETE_OLDEST, 0);
+        create("ledger", REFUSE, 0);
+        create("payments", DELETE_OLDEST, 9 * PERCENT);
+        leader.commit(Consumers.read("stopped", topic("ledger").topicId(), 0, 0));
+    }
+
+    private void create(String name, FullLogPolicy whenFull, long reserve) {
+        leader.commit(new CreateTopic(
+                leader.nowMillis.get(),
+                name,
+                1,
+                Duration.ofDays(3),
+                whenFull,
+                TopicType.NORMAL,
+                0,
+                Optional.of(TopicReserve.unchecked(reserve))));
+    }
+
+    private TopicView topic(String name) {
+        return leader.topics.topic(name).orElseThrow();
+    }
+
+    /** Sends one message of 1% of the log limit, and checks retention as the broker does. */
+    private void send(String name) {
+        int bytes = PERCENT - 100;
+        leader.commit(new PublishBatch.Builder(
+                        topic(name).topicId(), 0, leader.nowMillis.get(), PublishBatch.ClientHash.NONE, 1, bytes)
+                .add(ByteBuffer.allocate(bytes), 0, bytes, 0)
+                .build());
+        retention.check();
+    }
+
+    /** Sends messages, and asserts after each one that no other topics than the given ones reject sends. */
+    private void send(String name, int messages, String... mayReject) {
+        for (int i = 0; i < messages; i++) {
+            send(name);
+            assertThat(rejecting()).isSubsetOf(List.of(mayReject));
+        }
+    }
+
+    private List<String> rejecting() {
+        return leader.topics.all().stream()
+                .filter(topic -> retention.gate().closed().isPresent()
+                        || retention.gate().closed(topic).isPresent())
+                .map(TopicView::name)
+                .toList();
+    }
+
+    @Test
+    void aFullReserveIsSavedAcrossOneGapAndNoSendIsRejected() {
+        send("payments", 9);
+
+        send("clicks", 200);
+
+        int payments = topic("payments").topicId();
+        assertThat(leader.queues.firstInLog(payments, 0)).isEqualTo(9);
+        assertThat(leader.queues.minOffset(payments, 0)).isZero();
+        assertThat(leader.state.backup().current().gaps()).hasSize(1);
+    }
+
+    @Test
+    void aTopicThatBlocksTheTrimIsRejectedBeforeItTakesTheSpaceOfOtherTopics() {
+        for (int i = 0; i < 100 && rejecting().isEmpty(); i++) {
+            send("ledger");
+        }
+
+        assertThat(rejecting()).containsExactly("ledger");
+        assertThat(retention.gate().logUsed()).isLessThan(0.77);
+    }
+
+    @Test
+    void aBacklogThatOnlyTheLargerTrimOfAFullLogReachesRejectsNoSend() {
+        send("clicks", 20);
+        send("ledger", 15);
+
+        send("clicks", 52);
+
+        assertThat(leader.queues.trimIndex()).isPositive();
+        assertThat(leader.queues.minOffset(topic("ledger").topicId(), 0)).isZero();
+    }
+
+    @Test
+    void otherTopicsAreRejectedOnlyOnceThePostponedTrimCannotFreeSpace() {
+        send("clicks", 10);
+        send("ledger", 15);
+
+        send("clicks", 65, "ledger");
+        assertThat(leader.queues.trimIndex()).isPositive();
+
+        for (int i = 0; i < 7; i++) {
+            send("clicks");
+        }
+        assertThat(rejecting()).containsExactly("clicks", "ledger");
+    }
+}
