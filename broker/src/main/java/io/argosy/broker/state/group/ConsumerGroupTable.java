@@ -605,6 +605,20 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         });
     }
 
+    /**
+     * Marks all stored filters as used now. After a restore to an earlier day, they would otherwise expire at once, and
+     * the first consumer to reconnect would cause the messages of the others to be skipped. Applier thread only.
+     */
+    public synchronized void renewFilters(long entryTimeMillis) {
+        stored().forEach(group -> {
+            group.filters.replaceAll((topicId, filters) -> filters.stream()
+                    .map(filter -> new RetainedFilter(filter.sql(), filter.expression(), entryTimeMillis))
+                    .toList());
+            group.refiltered.addAll(group.filters.keySet());
+            refiltered.add(group);
+        });
+    }
+
     private void release(AppliedQueue queue, long entryTimeMillis) {
         new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
             if (!lease.clientId().isEmpty()) {

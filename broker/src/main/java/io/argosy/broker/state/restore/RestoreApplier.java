@@ -18,7 +18,8 @@ import java.util.Set;
 /**
  * Applies the RESTORED command, which ends a restore from a backup. It invalidates the receipt handles and the IDs
  * (tickets) of delayed and transactional messages that refer to the discarded history. It also suspends time-based
- * retention, and continues or turns off the backup. The applier thread writes; any thread may read.
+ * retention, renews the consumer groups' stored filters, and continues or turns off the backup. The applier thread
+ * writes; any thread may read.
  *
  * <p>The state is stored in {@link Family#META} under {@code restores}. It starts with the time at which retention
  * resumes, in epoch milliseconds (8 bytes). Each restore adds its last restored index (8 bytes) and its ticket shift (8
@@ -81,6 +82,7 @@ public final class RestoreApplier implements CommandApplier {
         // Each handle contains a number whose upper 32 bits are the Raft term in which it was issued. This entry's term
         // is higher than all those terms.
         progress.invalidateHandles(entry.term() << 32, entryTimeMillis);
+        progress.renewFilters(entryTimeMillis);
         tickets = tickets.with(new TicketNumbering.Skip(lastRestoredIndex, command.ticketShift()));
         expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();
         backup.restored(

@@ -8,6 +8,7 @@ import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.leases.OfflineFilterBacklog;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.TopicType;
@@ -217,6 +218,26 @@ class AbsentFiltersTest extends ConsumersOfAGroup {
         assertThat(leader.progress.keptFilters("g", 1))
                 .extracting(RetainedFilter::expression)
                 .containsExactly("a");
+    }
+
+    @Test
+    void aRestoreToLastWeekKeepsTheMessagesOfTheConsumerThatReconnectsLast() {
+        createTopic(TopicType.NORMAL);
+        consumerOfBLeaves();
+        send("b2", "b", "");
+        receive("ca", "a");
+        pass(60);
+        leads = false;
+        onLeadership.forEach(Runnable::run);
+        loop.pass(Duration.ofDays(6));
+        leader.commit(new MarkRestored(loop.millis(), 1000, Optional.empty()));
+        failOver();
+
+        receive("ca", "a");
+        pass(60);
+
+        filters = tags("a", "b");
+        assertThat(received("cb2", "b").ids()).containsExactly("b2");
     }
 
     @Test

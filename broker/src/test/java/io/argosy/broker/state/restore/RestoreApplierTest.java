@@ -7,6 +7,8 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PublishBatch;
+import io.argosy.broker.state.command.RetainedFilter;
+import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.broker.state.group.GroupQueueKey;
 import io.argosy.broker.state.group.Lease;
@@ -85,6 +87,17 @@ class RestoreApplierTest {
         restore(2 * DAY, 1000);
 
         assertThat(state.progress().handlesFrom("created-later")).isEqualTo(term << 32);
+    }
+
+    @Test
+    void storedFiltersCountAsUsedAtTheRestore() {
+        apply(new UpdateConsumerProgress(DAY, List.of("billing"), List.of()));
+        apply(new StoreConsumerFilters(DAY, "billing", topicId, List.of(new RetainedFilter(false, "paid", DAY))));
+
+        restore(5 * DAY, 1000);
+
+        assertThat(state.progress().keptFilters("billing", topicId))
+                .containsExactly(new RetainedFilter(false, "paid", 5 * DAY));
     }
 
     @Test
