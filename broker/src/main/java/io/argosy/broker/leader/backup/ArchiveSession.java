@@ -118,7 +118,7 @@ final class ArchiveSession {
             case CHECKING -> checkJournal();
             case ARCHIVING -> archive(open.orElseThrow(), chunks.orElseThrow());
             case SEALED -> reporter.orElseThrow().advance(progress, true);
-            case DIVERGED -> open.ifPresent(parts -> lookForSeal(parts.writer));
+            case DIVERGED -> open.ifPresentOrElse(parts -> lookForSeal(parts.writer), this::lookForJournal);
         }
         status = currentStatus();
     }
@@ -131,6 +131,15 @@ final class ArchiveSession {
     private void openJournal() {
         if (journal.isReady()) {
             journal.run("open the journal", this::resumeOrBegin, next -> next.run());
+        }
+    }
+
+    /** Polls for a journal that the store did not have, for example because its directory was not mounted yet. */
+    private void lookForJournal() {
+        if (journal.isReady()
+                && context.hasPassed(journalNanos, context.environment.config().interval())) {
+            journalNanos = context.nanos();
+            openJournal();
         }
     }
 
@@ -149,8 +158,9 @@ final class ArchiveSession {
             return this::sealed;
         }
         if (resumed.isEmpty() && initial.progress().recordNumber() > 0) {
-            return () -> diverged("the store has no journal of timeline " + timeline.id()
-                    + "; if backup.url is wrong or its directory is not mounted, correct that and restart the broker");
+            return () -> stop("the store has no journal of timeline " + timeline.id()
+                    + ". If its directory is not mounted, mount it. If backup.url is wrong, correct it and restart the"
+                    + " broker. If the backup is lost, run 'argosy backup reset'");
         }
         long inheritedIndex = initial.progress().archivedIndex();
         JournalWriter writer;
@@ -165,6 +175,7 @@ final class ArchiveSession {
         return () -> {
             open = Optional.of(new OpenJournal(
                     writer, new CheckpointUploader(context, writer), new BackupMaintenance(context, archive, writer)));
+            divergence = Optional.empty();
             phase = Phase.CHECKING;
         };
     }
@@ -301,8 +312,14 @@ final class ArchiveSession {
     }
 
     private void diverged(String why) {
-        divergence = Optional.of(why + ". Nothing is backed up until 'argosy backup reset' starts a new timeline");
-        log.error("the backup has stopped: {}", divergence.get());
+        stop(why + ". Nothing is backed up until 'argosy backup reset' starts a new timeline");
+    }
+
+    private void stop(String problem) {
+        if (phase != Phase.DIVERGED) {
+            log.error("the backup has stopped: {}", problem);
+        }
+        divergence = Optional.of(problem);
         phase = Phase.DIVERGED;
     }
 

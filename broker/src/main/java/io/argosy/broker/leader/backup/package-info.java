@@ -15,7 +15,8 @@
  *            archived entry with the local log
  * ARCHIVING  upload, commit, expire, verify, poll          CHECKING after a record of another writer; SEALED
  * SEALED     replicate the fence                           (the session ends)
- * DIVERGED   poll for a seal; clients are still served     SEALED; (a new session, after a reset)
+ * DIVERGED   poll for a seal, or for a missing journal;    SEALED; CHECKING if the journal appears; (a new
+ *            clients are still served                      session, after a reset)
  * </pre>
  *
  * <p>All decisions are made on one event loop, which never blocks. Requests to the store and reads of the log run on an

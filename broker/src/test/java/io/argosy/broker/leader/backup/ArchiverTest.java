@@ -13,6 +13,7 @@ import io.argosy.archive.InMemoryStore.Fault;
 import io.argosy.archive.InMemoryStore.FaultPolicy;
 import io.argosy.archive.InMemoryStore.Operation;
 import io.argosy.archive.JournalHead;
+import io.argosy.archive.ObjectStore;
 import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
@@ -24,7 +25,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -331,6 +334,28 @@ final class ArchiverTest {
 
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
         assertThat(replica.status().getProblem()).contains("the store has no journal");
+    }
+
+    @Test
+    void backupContinuesOnceItsDirectoryIsMounted() throws IOException {
+        ArchivingReplica before = archiving();
+        Map<String, byte[]> unmounted = new HashMap<>();
+        for (String key : store.keys()) {
+            unmounted.put(key, store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow());
+            store.delete(key);
+        }
+        ArchivingReplica replica = start(before.raft.entries(), 0);
+        write(replica);
+        assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
+        assertThat(store.keys()).isEmpty();
+        long index = replica.raft.status().appliedIndex();
+
+        unmounted.forEach(store::overwrite);
+        replica.run(SETTLE.multipliedBy(2));
+
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
+        assertThat(replica.status().getProblem()).isEmpty();
+        assertThat(timelineOf(before).head().isRestorable(index)).isTrue();
     }
 
     @Test
