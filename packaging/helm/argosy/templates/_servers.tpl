@@ -92,6 +92,10 @@ metadata:
   {{- include "argosy.metadata" (pick . "root" "name") | nindent 2 }}
 spec:
   maxUnavailable: 1
+  {{- if hasKey .config "restore.from" }}
+  # The pods of a standby are never ready, so the default policy would block every drain of their nodes.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  {{- end }}
   selector:
     matchLabels:
       {{- $selector | nindent 6 }}

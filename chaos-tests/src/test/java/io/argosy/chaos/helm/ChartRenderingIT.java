@@ -75,8 +75,7 @@ final class ChartRenderingIT {
 
     @Test
     void theServersAcceptTheirRenderedConfigurations() throws Exception {
-        Files.createDirectories(directory.resolve("secret"));
-        Files.writeString(directory.resolve("secret/cluster.secret"), "0f1e2d3c4b5a69788796a5b4c3d2e1f0");
+        createSecret();
         Path tls = directory.resolve("tls");
         argosy(Map.of(), "tls", "init", "--hosts", "mq", "--out", tls.toString());
         Files.move(tls.resolve("server-mq.pem"), tls.resolve("tls.crt"));
@@ -116,6 +115,23 @@ final class ChartRenderingIT {
                 .isEqualTo(120);
         assertThat(broker.at("/resources/limits").has("cpu")).isFalse();
         assertThat(container(everything, "argosy-one").has("lifecycle")).isFalse();
+    }
+
+    @Test
+    void aRestoringBrokerGroupAcceptsItsKeysAndItsUnreadyPodsDoNotBlockADrain() throws Exception {
+        createSecret();
+        Manifests restoring = helm.render("""
+                broker:
+                  config:
+                    backup: {url: "s3://acme-backup/prod", bytesPerSecond: 50MiB, s3: {region: eu-west-1}}
+                    restore: {from: "s3://acme-backup/prod", to: 2027-01-15T14:05:00Z}
+                """);
+
+        assertThat(check(restoring, "argosy-g1", "broker")).contains("s3://acme-backup/prod", "2027-01-15T14:05:00Z");
+        assertThat(restoring.get("PodDisruptionBudget", "argosy-g1").findValuesAsText("unhealthyPodEvictionPolicy"))
+                .containsExactly("AlwaysAllow");
+        assertThat(defaults.get("PodDisruptionBudget", "argosy-g1").findValues("unhealthyPodEvictionPolicy"))
+                .isEmpty();
     }
 
     @Test
@@ -211,6 +227,11 @@ final class ChartRenderingIT {
     void invalidValuesAreRejectedWithTheirCause(String values, String cause) throws Exception {
         assertThat(helm.runWithValues(values, "template", "argosy", Helm.CHART).failed())
                 .contains(cause);
+    }
+
+    private void createSecret() throws Exception {
+        Files.createDirectories(directory.resolve("secret"));
+        Files.writeString(directory.resolve("secret/cluster.secret"), "0f1e2d3c4b5a69788796a5b4c3d2e1f0");
     }
 
     private JsonNode spec(String statefulSet) {
