@@ -47,6 +47,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -308,6 +309,25 @@ final class PromoterTest {
 
         assertThat(promotion.getEndIndex()).isEqualTo(3);
         assertThat(promotion.getWarning()).contains("entry 11");
+    }
+
+    @Test
+    void replayReportsItsProgressAfterEachChunk() throws Exception {
+        standby(Optional.empty());
+        append();
+        append();
+        append();
+        // A failed request makes the replay start a new pass, whose end is the current end of the backup.
+        store.setFaults((operation, key) -> Fault.DROP_REQUEST);
+        var unused = replayer().step();
+        store.setFaults(FaultPolicy.NONE);
+
+        List<Integer> percents = new ArrayList<>();
+        while (replayer().step().isZero()) {
+            percents.add(replayer().progress().percent());
+        }
+
+        assertThat(percents).containsExactly(60, 80, 100);
     }
 
     @Test

@@ -332,7 +332,8 @@ public final class LogRetention {
         Optional<TrimPlan> plan =
                 bySize > Math.max(byAge, queues.trimIndex()) ? sizeTrim.map(SizeTrim::plan) : Optional.empty();
         long copyBytesMax = Math.min(KEPT_BYTES_MAX, (long) (copyShare(share) * logBytesMax));
-        long deletableIndex = share >= config.trimHardShare() ? Long.MAX_VALUE : Math.max(archivedIndex, queues.trimIndex());
+        long deletableIndex =
+                share >= config.trimHardShare() ? Long.MAX_VALUE : Math.max(archivedIndex, queues.trimIndex());
         // The steps below run later. If another leader has changed the state by then, the plan is out of date.
         BooleanSupplier planIsCurrent = () -> raft.status().term() == status.term();
         LongConsumer trim = copiedIndex -> {
@@ -401,7 +402,8 @@ public final class LogRetention {
         ReserveAllocation allocation = reserves.refresh();
         TrimPlan plan = allocation.planTrim(Math.max(wantedIndex, queues.trimIndex()));
         List<TopicBacklog> blockers = plan.blockers();
-        long blockedIndex = blockers.isEmpty() ? Long.MAX_VALUE : blockers.get(0).oldestUnreadLogIndex();
+        long blockedIndex =
+                blockers.isEmpty() ? Long.MAX_VALUE : blockers.get(0).oldestUnreadLogIndex();
         // After waiting for the backup, even a blocked trim can free enough space for all other topics.
         long sufficientIndex =
                 indexToShrinkTo(config.trimHardShare() - LogSpaceGate.REOPEN_MARGIN, status, logBytesMax);

@@ -13,6 +13,7 @@ import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ConditionalEnqueue;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.MarkRestored;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.PublishMultiQueue;
@@ -486,6 +487,24 @@ class SavedMessagesTest {
 
         checkAfter(Duration.ofDays(1));
         assertThat(messages(0)).isEmpty();
+        assertThat(storedRows()).isZero();
+    }
+
+    @Test
+    void afterARestoreOldMessagesStaySavedOrAreSavedForADay() {
+        publish(0, 100);
+        saveAndTrimAll(leader);
+        publish(1, 100);
+        leader.nowMillis.addAndGet(RETENTION.multipliedBy(2).toMillis());
+        leader.commit(new MarkRestored(now(), 1000, Optional.empty()));
+
+        flood(LOG_BYTES_MAX);
+        checkAfter(Duration.ofHours(23));
+        assertThat(messages(0)).hasSize(1);
+        assertThat(messages(1)).hasSize(1);
+        assertThat(storedRows()).isEqualTo(2);
+
+        checkAfter(Duration.ofHours(2));
         assertThat(storedRows()).isZero();
     }
 

@@ -14,7 +14,11 @@ import io.argosy.archive.TimelineOwner;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.embedded.DevCluster;
+import io.argosy.server.config.HostPort;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,7 +83,15 @@ final class BackupCommandsTest {
                         .contains(reason));
     }
 
-    private void expectFenced(String reason) {
+    private String leaderMetrics() throws IOException {
+        HostPort ops = cluster.replicas().broker(cluster.replicas().leader()).opsAddress();
+        try (InputStream in = URI.create("http://" + ops + "/metrics").toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    private void expectFenced(String reason) throws IOException {
+        assertThat(leaderMetrics()).containsPattern("argosy_backup_fenced\\S* 1");
         for (Run rejected : List.of(
                 run("produce", "orders", "-m", "late"),
                 run("consume", "orders", "--group", "billing", "--count", "1"),
@@ -99,6 +111,11 @@ final class BackupCommandsTest {
         assertThat(succeed("backup", "enable", "--window", "3d").out()).contains("g1, g2", "window of 3d");
         awaitStates("archiving", "archiving");
         assertThat(succeed("backup", "status").out()).containsPattern("g1 +archiving +\\d+s +\\d{4}-.*Z +0 ");
+        assertThat(leaderMetrics())
+                .containsPattern("argosy_backup_state\\S* 2")
+                .containsPattern("argosy_backup_size_bytes\\S* [1-9]")
+                .containsPattern("argosy_backup_broken\\S* 0")
+                .containsPattern("argosy_backup_fenced\\S* 0");
 
         cluster.replicas().killLeader();
         succeed("produce", "orders", "-m", "first");

@@ -27,11 +27,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code backup promote} against a replica whose proposal loses against a simultaneous promotion. */
+/** Runs {@code backup promote} against a replica that is still replaying, or whose proposal loses. */
 final class PromoteCommandTest {
 
     private static final AdminStatus OK =
@@ -41,6 +45,9 @@ final class PromoteCommandTest {
 
     @TempDir
     private Path directory;
+
+    /** The progress that the replica reports in its first responses. */
+    private final Queue<Integer> replayPercents = new ConcurrentLinkedQueue<>();
 
     @Test
     void printsThePromotionThatTookEffect() throws IOException {
@@ -56,6 +63,16 @@ final class PromoteCommandTest {
 
         assertThat(run.err()).contains("promoted with --copy", "argosy backup enable");
         assertThat(run.code()).isEqualTo(CliExitCodes.REFUSED);
+    }
+
+    @Test
+    void showsTheProgressOfTheReplayThatItWaitsFor() throws IOException {
+        replayPercents.addAll(List.of(10, 10, 70));
+
+        Run run = takeOver(PROPOSED);
+
+        assertThat(run.code()).as(run.err()).isZero();
+        assertThat(run.err()).containsOnlyOnce("is replaying the backup: 10 %").contains("70 %");
     }
 
     private Run takeOver(Promotion decided) throws IOException {
@@ -75,6 +92,9 @@ final class PromoteCommandTest {
                 var restore = RestoreInfo.newBuilder()
                         .setState(RestoreState.RESTORE_STATE_FOLLOWING)
                         .putAdminAddresses(1, "replaced by the address in --admin");
+                Optional.ofNullable(replayPercents.poll())
+                        .ifPresent(percent -> restore.setState(RestoreState.RESTORE_STATE_REPLAYING)
+                                .setPercent(percent));
                 if (promoted.get()) {
                     replica.setLeaderId(1).setAppliedIndex(20);
                     restore.setState(RestoreState.RESTORE_STATE_PROMOTED).setPromotion(decided);

@@ -181,6 +181,41 @@ class RestoreTest {
         }
     }
 
+    @Test
+    @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
+    void twoBrokerGroupsReturnToTheSameTime() throws Exception {
+        try (Site site = new Site(root, "site", 2)) {
+            site.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            Map<Place, String> kept = new HashMap<>();
+            Instant time;
+            try (ArgosyClient client = site.client();
+                    Producer producer = client.producer().build()) {
+                sendToBothGroups(producer, "kept-", kept);
+                time = betweenRequests();
+                sendToBothGroups(producer, "undone-", new HashMap<>());
+                site.awaitArchived();
+            }
+            site.wipeAll();
+
+            site.restoreAll(Optional.of(time)).promote("--take-over");
+
+            try (ArgosyClient client = site.client()) {
+                await().untilAsserted(() -> assertThat(read(client, "orders")).isEqualTo(kept));
+            }
+        }
+    }
+
+    private static void sendToBothGroups(Producer producer, String prefix, Map<Place, String> sent) {
+        await().until(() -> {
+            sent.putAll(send(producer, "orders", prefix + sent.size() + "-", 10));
+            return sent.keySet().stream()
+                            .map(place -> place.queue().group())
+                            .distinct()
+                            .count()
+                    == 2;
+        });
+    }
+
     /** Retention by size has deleted the oldest messages, so each queue must have an unbroken end of the history. */
     private static void assertIsTailOf(Map<Place, String> restored, Map<Place, String> history) {
         assertThat(restored).hasSizeGreaterThan(100);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Hands two broker groups over to a standby site while RocketMQ's gRPC client uses them. */
+/** Moves broker groups to a standby site while RocketMQ's gRPC client uses them. */
 @Timeout(300)
 @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
 class RocketMqHandOverTest {
@@ -72,6 +72,32 @@ class RocketMqHandOverTest {
                 assertThat(StoredMessages.read(client, "orders").keySet())
                         .extracting(place -> place.queue().group())
                         .contains("g1", "g2");
+            }
+        }
+    }
+
+    @Test
+    void aTakeOverStopsTheProducersAndConsumersOfBothRunningBrokerGroups() throws Exception {
+        try (Site primary = new Site(root, "primary", 2);
+                Site standby = new Site(root, "standby", 2)) {
+            primary.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            standby.restoreAll(Optional.empty()).awaitRestores("following");
+            try (Producer producer = producer(primary);
+                    SimpleConsumer consumer = consumer(primary)) {
+                producer.send(message("uploaded"));
+                primary.awaitArchived();
+
+                standby.promote("--take-over");
+
+                await().untilAsserted(() -> assertThat(primary.backups())
+                        .hasSize(2)
+                        .allMatch(row -> row.get("state").asText().equals("taken-over")));
+                assertThatThrownBy(() -> producer.send(message("late"))).hasStackTraceContaining("has taken over");
+                assertThatThrownBy(() -> receive(consumer, new HashSet<>())).hasStackTraceContaining("has taken over");
+            }
+            try (SimpleConsumer consumer = consumer(standby)) {
+                Set<String> received = new HashSet<>();
+                await().until(() -> receive(consumer, received).contains("uploaded"));
             }
         }
     }

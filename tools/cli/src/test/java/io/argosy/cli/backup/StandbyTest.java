@@ -18,6 +18,8 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Compression;
 import io.argosy.client.Producer;
+import io.argosy.client.PullConsumer;
+import io.argosy.client.QueueRef;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -130,6 +132,45 @@ class StandbyTest {
     }
 
     @Test
+    void aStandbyReplaysSavedMessagesAndTheBackupThatItContinuesHasThem() throws Exception {
+        try (Site primary = new Site(root, "primary", 1);
+                Site standby = new Site(root, "standby", 1)) {
+            primary.create().succeed("topic", "create", "invoices", "--queues", "1");
+            standby.restoreAll(NEWEST).awaitRestores("following");
+            Map<Place, String> unread;
+            try (ArgosyClient client = primary.client();
+                    Producer producer =
+                            client.producer().compression(Compression.NONE).build();
+                    PullConsumer billing = client.pullConsumer("billing").build()) {
+                unread = send(producer, "invoices", "invoice-", 20, 10_000);
+                var leaderLog = primary.broker(primary.leader()).node();
+                long lastInvoiceIndex = leaderLog.status().lastIndex();
+                await().until(() ->
+                        !send(producer, "clicks", "click-", 30, 100_000).isEmpty()
+                                && leaderLog.status().firstIndex() > lastInvoiceIndex);
+                QueueRef queue = client.queues("invoices").get(0);
+                billing.assign(queue, 0);
+                billing.commit(queue, 5);
+                await().until(() -> billing.beginningOffset(queue) == 5);
+                unread.keySet().removeIf(place -> place.offset() < 5);
+            }
+
+            primary.succeed("backup", "hand-over", "--yes");
+            standby.promote("--take-over");
+
+            try (ArgosyClient client = standby.client()) {
+                assertThat(read(client, "invoices")).isEqualTo(unread);
+            }
+            standby.awaitArchived();
+            standby.wipeAll();
+            standby.restoreAll(NEWEST).promote("--copy");
+            try (ArgosyClient client = standby.client()) {
+                assertThat(read(client, "invoices")).isEqualTo(unread);
+            }
+        }
+    }
+
+    @Test
     void replicasThatMissThePromotionOrLoseTheirDisksJoinLater() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1);
@@ -233,9 +274,14 @@ class StandbyTest {
             standby.restoreAll(NEWEST).awaitRestores("following");
             Path unmounted = Files.move(primary.backup(), root.resolve("unmounted"));
             Files.createFile(primary.backup());
+            Map<Place, String> invoices = send(producer, "invoices", "invoice-", 20, 10_000);
             send(producer, "orders", "first-", 10, 100_000);
             await().until(() -> !send(producer, "orders", "more-", 30, 100_000).isEmpty()
                     && !primary.backups().get(0).get("gaps").isEmpty());
+            assertThat(primary.run("cluster", "status").code()).isEqualTo(5);
+            await().untilAsserted(() -> assertThat(get(primary, "/metrics").body())
+                    .containsPattern("argosy_backup_gaps_total\\S* 1")
+                    .containsPattern("argosy_backup_recent_gaps\\S* 1"));
             Files.delete(primary.backup());
             Files.move(unmounted, primary.backup());
             Instant afterGap = StoredMessages.betweenRequests();
@@ -247,6 +293,7 @@ class StandbyTest {
 
             try (ArgosyClient reader = standby.client()) {
                 assertThat(read(reader, "orders")).containsAllEntriesOf(last);
+                assertThat(read(reader, "invoices")).as("saved during the gap").isEqualTo(invoices);
             }
             standby.wipeAll();
             // The leader keeps some chunks in memory during the outage, so only the journal knows where the gap begins.
