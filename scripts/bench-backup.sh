@@ -7,29 +7,32 @@ set -euo pipefail
 usage() {
   cat <<'EOF'
 Usage: scripts/bench-backup.sh [--parts PART,...] [--rate MB] [--rounds N] [--time-percent N] [--dir DIR]
-                               [--backup-dir DIR] [--base-port PORT]
+                               [--backup-dir DIR] [--base-port PORT] [--idle-poll]
 
 Measures an encrypted backup to a directory under a steady load, and prints every round and the medians. Each part takes
-up to four minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
+up to six minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
-                       latency    p99 of sends with and without the backup, and the recovery point
+                       latency    p99 of sends with and without the backup
                        memory     the leader's memory without the backup and while the backup grows tenfold, and the
                                   recovery point
                        replay     the rate and the memory of three replicas that replay a backup
                        promotion  the take-over by a standby after the primary was killed
   --rate MB          load in MB/s (default 50)
-  --rounds N         rounds per part (default 4 for latency, 2 for replay and promotion; memory has one)
+  --rounds N         rounds per part (default 30 for latency, 2 for replay and promotion; memory has one)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-backup)
   --backup-dir DIR   existing directory below which the backup is written, for example on another disk (default: --dir)
-  --base-port PORT   first of the 70 ports that the servers use (default 24700)
+  --base-port PORT   first of the 80 ports that the servers use (default 24700)
+  --idle-poll        keep idle cores spinning at the lowest priority, like the kernel option idle=poll. In a virtual
+                     machine, waking an idle core can take milliseconds, which hides small differences in latency
 
 Exit codes: 1 if a send failed, the leader changed or the backup had a gap, 2 for an invalid option.
 EOF
 }
 
 dir=$PWD/data/bench-backup backup_parent='' base_port=24700 parts=latency,memory,replay,promotion options=()
+idle_poll=''
 while [ $# -gt 0 ]; do
   case $1 in
     --dir) need "$1" "a directory" "${2:-}"; dir=$(absolute "$2"); shift 2 ;;
@@ -38,6 +41,7 @@ while [ $# -gt 0 ]; do
     --parts) need "$1" "names with commas" "${2:-}"; parts=$2; shift 2 ;;
     --rate | --rounds) need_number "$1" 1 1000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --time-percent) need_number "$1" 1 100 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
+    --idle-poll) idle_poll=--idle-poll; shift ;;
     -h | --help) usage; exit 0 ;;
     *) refuse "unknown option $1" ;;
   esac
@@ -49,6 +53,7 @@ for part in ${parts//,/ }; do
   esac
 done
 [ -z "$backup_parent" ] || [ -d "$backup_parent" ] || refuse "--backup-dir: there is no directory $backup_parent"
+[ -z "$idle_poll" ] || command -v chrt >/dev/null || refuse "--idle-poll needs the program chrt from util-linux"
 require_own_folder "$dir"
 
 . scripts/toolchain.sh
@@ -67,7 +72,8 @@ echo $$ >"$dir/lock"
 process='' scratch=$(mktemp -d "${backup_parent:-$dir}/backup.XXXXXX")
 delete_clusters() {
   wipe_cluster "$dir/primary"
-  rm -rf "$dir/primary" "$dir/standby" "$dir/backup.key"
+  wipe_cluster "$dir/second/primary"
+  rm -rf "$dir/standby" "$dir"/{.,second}/{primary,backup.key}
 }
 at_end() {
   trap '' INT TERM
@@ -84,7 +90,16 @@ delete_clusters
 
 commit=$(git rev-parse --short HEAD 2>/dev/null || echo unknown)
 [ -z "$(git status --porcelain --untracked-files=no -- . ':!*.md' 2>/dev/null)" ] || commit=$commit+
-echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: ${options[*]:-none}" | tee -a "$dir/results.txt"
+echo "commit $commit, $(date -u +%FT%TZ), $(nproc) cores, options: ${options[*]:-none} $idle_poll" | tee -a "$dir/results.txt"
+
+if [ -n "$idle_poll" ]; then
+  # Linux can divide the CPU equally between sessions (autogroups), so the session needs the lowest priority too.
+  # Each loop ends with this script.
+  # shellcheck disable=SC2016
+  setsid chrt --idle 0 bash -c '
+    [ ! -e /proc/self/autogroup ] || echo 19 >/proc/self/autogroup
+    for _ in $(seq "$(nproc)"); do while kill -0 "$1" 2>/dev/null; do :; done & done' idle-poll $$
+fi
 
 setsid "$(java_of_a_jdk)" -XX:+UseParallelGC -Xms1g -Xmx1g -XX:-UsePerfData -cp "tools/cli/target/argosy-cli/lib/*" \
   io.argosy.benchmarks.BenchMain backup --dir "$dir" --backup-dir "$scratch/store" --base-port "$base_port" \

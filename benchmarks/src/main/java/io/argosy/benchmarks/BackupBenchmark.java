@@ -1,7 +1,7 @@
 package io.argosy.benchmarks;
 
 import static io.argosy.benchmarks.BackupBenchmarkCluster.REPLICAS;
-import static io.argosy.benchmarks.BackupBenchmarkCluster.await;
+import static io.argosy.benchmarks.ScriptedCluster.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Duration;
@@ -29,9 +29,6 @@ final class BackupBenchmark {
      */
     private static final String LOG_SIZE = "1GiB";
 
-    private static final double WARM_UP_SECONDS = 75;
-    private static final double LEAD_IN_SECONDS = 2;
-    private static final double ROUND_SECONDS = 12;
     private static final double SAMPLE_SECONDS = 0.2;
 
     /**
@@ -65,60 +62,9 @@ final class BackupBenchmark {
         this.scale = scale;
     }
 
-    private record LatencyRound(Histogram nanos, double leaderCores, double megabytesPerSecond) {
-        double p99Millis() {
-            return nanos.getValueAtPercentile(99) / 1e6;
-        }
-    }
-
-    /**
-     * Measures send latency with and without the backup, in alternating rounds. Also measures the recovery point, which
-     * is how far the backup lags behind the log.
-     */
+    /** Compares the latency of sends with and without the backup. */
     void latency() throws Exception {
-        List<LatencyRound> with = new ArrayList<>();
-        List<LatencyRound> without = new ArrayList<>();
-        Histogram lagMillis = new Histogram(3);
-        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE)) {
-            cluster.enableBackup();
-            try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
-                DeadlineSleeper.seconds(WARM_UP_SECONDS * scale);
-                for (int round = 1; round <= rounds; round++) {
-                    // Alternate whether the run with backup or the run without backup comes first. A trend, such as the
-                    // JVM's warm-up, then favors neither.
-                    if (round % 2 == 1) {
-                        with.add(latencyRound("round " + round + " with backup", cluster, load, lagMillis));
-                        cluster.disableBackup();
-                        DeadlineSleeper.seconds(LEAD_IN_SECONDS * scale);
-                        without.add(latencyRound("round " + round + " without", cluster, load, new Histogram(3)));
-                    } else {
-                        without.add(latencyRound("round " + round + " without", cluster, load, new Histogram(3)));
-                        cluster.deleteBackup();
-                        cluster.enableBackup();
-                        DeadlineSleeper.seconds(LEAD_IN_SECONDS * scale);
-                        with.add(latencyRound("round " + round + " with backup", cluster, load, lagMillis));
-                    }
-                }
-            }
-        }
-        MedianAndRange p99With = summarize("send p99 with backup, ms", with, LatencyRound::p99Millis);
-        MedianAndRange p99Without = summarize("send p99 without backup, ms", without, LatencyRound::p99Millis);
-        print("change of the median p99: %+.0f %%", 100 * (p99With.median() / p99Without.median() - 1));
-        double pooledWith = pooledP99Millis(with);
-        double pooledWithout = pooledP99Millis(without);
-        print(
-                "p99 of the sends of all rounds: %.1f ms with backup, %.1f ms without (%+.0f %%)",
-                pooledWith, pooledWithout, 100 * (pooledWith / pooledWithout - 1));
-        ToDoubleFunction<LatencyRound> cost = round -> 1000 * round.leaderCores / round.megabytesPerSecond;
-        summarize("leader CPU seconds per GB with backup", with, cost);
-        summarize("leader CPU seconds per GB without backup", without, cost);
-        printRecoveryPoint(lagMillis);
-    }
-
-    private static double pooledP99Millis(List<LatencyRound> rounds) {
-        Histogram nanos = new Histogram(3);
-        rounds.forEach(round -> nanos.add(round.nanos));
-        return nanos.getValueAtPercentile(99) / 1e6;
+        new BackupLatencyBenchmark(megabytesPerSecond, scale).run(setup, LOG_SIZE, rounds);
     }
 
     private static void printRecoveryPoint(Histogram lagMillis) {
@@ -127,44 +73,10 @@ final class BackupBenchmark {
                 lagMillis.getValueAtPercentile(99) / 1e3, lagMillis.getMaxValue() / 1e3, lagMillis.getTotalCount());
     }
 
-    /**
-     * Measures send latency for one round. Polls the backup lag metric even if the backup is disabled, so that the
-     * polling slows down all rounds equally.
-     */
-    private LatencyRound latencyRound(
-            String name, BackupBenchmarkCluster cluster, BackupBenchmarkLoad load, Histogram lagMillis)
-            throws Exception {
-        ResourceUsageMeter.OpenInterval interval = cluster.meter().begin();
-        long before = load.acknowledged();
-        load.takeLatencies();
-        long startNanos = System.nanoTime();
-        while (secondsSince(startNanos) < ROUND_SECONDS * scale) {
-            lagMillis.recordValue(Math.round(1000 * cluster.leaderMetric("argosy_backup_lag_seconds")));
-            DeadlineSleeper.seconds(SAMPLE_SECONDS);
-        }
-        Histogram nanos = load.takeLatencies();
-        IntervalMeasurements used = interval.end(load.acknowledged() - before, 0);
-        LatencyRound round = new LatencyRound(
-                nanos,
-                used.servers().getOrDefault(cluster.leaderName(), 0.0) / used.seconds(),
-                used.rate() * BackupBenchmarkLoad.BODY_BYTES / 1e6);
-        print(
-                "%-20s p50 %5.1f ms, p99 %6.1f ms, %.1f MB/s, cores: leader %.2f, all %.2f, other load %.0f %% (steal %.0f %%)",
-                name,
-                nanos.getValueAtPercentile(50) / 1e6,
-                round.p99Millis(),
-                round.megabytesPerSecond,
-                round.leaderCores,
-                (used.serversTotal() + used.client()) / used.seconds(),
-                100 * used.othersShare(),
-                100 * used.stolen() / (used.seconds() * used.processors()));
-        return round;
-    }
-
     /** Measures the leader's peak memory without a backup, and then while the backup grows tenfold, and the recovery point. */
     void memory() throws Exception {
         try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, MEMORY_LOG_SIZE);
-                BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
+                BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
             DeadlineSleeper.seconds(MEMORY_BASELINE_SECONDS * scale);
             double without = cluster.leaderPeakMebibytes();
             print("leader's peak memory without backup: %.0f MiB", without);
@@ -185,7 +97,7 @@ final class BackupBenchmark {
         try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE)) {
             cluster.enableBackup();
             double bytes;
-            try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
+            try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
                 bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * scale, new Histogram(3));
             }
             cluster.killPrimary();
@@ -254,7 +166,7 @@ final class BackupBenchmark {
             cluster.enableBackup();
             cluster.startStandby(LOG_SIZE);
             await("the standby", () -> isStandbyWithin(cluster, Integer.MAX_VALUE));
-            try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster, megabytesPerSecond)) {
+            try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
                 DeadlineSleeper.seconds(STANDBY_FOLLOW_SECONDS * scale);
                 await("the standby to catch up", () -> isStandbyWithin(cluster, STANDBY_LAG_SECONDS_MAX));
                 cluster.killPrimary();
@@ -275,7 +187,7 @@ final class BackupBenchmark {
     }
 
     private static void sendOneMessage(BackupBenchmarkCluster cluster) throws Exception {
-        try (Driver driver = cluster.openDriver();
+        try (Driver driver = cluster.primary().openDriver();
                 Driver.Sender sender = driver.sender()) {
             sender.sendAndWait(BackupBenchmarkLoad.TOPIC, new byte[BackupBenchmarkLoad.BODY_BYTES]);
         }
@@ -308,18 +220,18 @@ final class BackupBenchmark {
         }
     }
 
-    private static <T> MedianAndRange summarize(String name, List<T> rounds, ToDoubleFunction<T> figure) {
+    /** Prints the median and the range of one figure of the rounds. */
+    static <T> void summarize(String name, List<T> rounds, ToDoubleFunction<T> figure) {
         MedianAndRange values =
                 MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
         print("%s: median %.1f, range %.1f to %.1f", name, values.median(), values.min(), values.max());
-        return values;
     }
 
     private static double secondsSince(long startNanos) {
         return (System.nanoTime() - startNanos) / 1e9;
     }
 
-    private static void print(String format, Object... arguments) {
+    static void print(String format, Object... arguments) {
         System.out.printf(Locale.ROOT, "    " + format + "%n", arguments);
     }
 }

@@ -1,30 +1,24 @@
 package io.argosy.benchmarks;
 
+import static io.argosy.benchmarks.ScriptedCluster.await;
+import static io.argosy.benchmarks.ScriptedCluster.delete;
+
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
- * The processes of one backup benchmark run: a primary cluster that {@code scripts/cluster.sh} starts, and optionally
- * three standby replicas. It uses only commands, metrics and health checks, as an operator would. Closing it kills the
- * processes and deletes their data and the backup. Not thread-safe.
+ * The processes of one backup benchmark run: a primary cluster with a backup, and optionally three standby replicas.
+ * Closing it stops the processes, and deletes their data and the backup. Not thread-safe.
  */
 final class BackupBenchmarkCluster implements AutoCloseable {
 
     static final int REPLICAS = 3;
-
-    private static final Duration WAIT_MAX = Duration.ofMinutes(2);
-    private static final double POLL_SECONDS = 0.2;
 
     /** The value of the metric {@code argosy_backup_state} while the backup is running normally. */
     private static final double ARCHIVING = 2;
@@ -34,24 +28,27 @@ final class BackupBenchmarkCluster implements AutoCloseable {
      *
      * @param work the directory for data and logs
      * @param backup the directory of the backup, which must not exist
-     * @param basePort the name server's port; the replicas use the next 70 ports
+     * @param basePort the name server's port; the replicas use the next 80 ports
      */
-    record Setup(Path work, Path backup, int basePort) {}
+    record Setup(Path work, Path backup, int basePort) {
+
+        /** Returns the locations of a second cluster that runs at the same time, in place of the standby. */
+        Setup second() {
+            return new Setup(work.resolve("second"), Path.of(backup + "-second"), basePort + 10 * (REPLICAS + 1));
+        }
+    }
 
     private final Setup setup;
-    private final Path primary;
+    private final ScriptedCluster primary;
     private final Path standby;
     private final Path keyFile;
-    private final Path log;
     private final List<Process> standbys = new ArrayList<>();
-    private int leader;
 
     private BackupBenchmarkCluster(Setup setup) {
         this.setup = setup;
-        primary = setup.work.resolve("primary");
+        primary = new ScriptedCluster(setup.work.resolve("primary"), setup.basePort, REPLICAS);
         standby = setup.work.resolve("standby");
         keyFile = setup.work.resolve("backup.key");
-        log = setup.work.resolve("commands.log");
     }
 
     /** Starts the primary cluster with an encrypted backup that is configured, but not enabled. */
@@ -68,34 +65,19 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     }
 
     private void startPrimary(String logSize) throws Exception {
-        execute(new ProcessBuilder("scripts/argosy", "backup", "keygen", keyFile.toString()));
-        ProcessBuilder start = clusterScript("start");
-        start.environment()
-                .putAll(Map.of(
-                        "ARGOSY_RAFT_MAX_BYTES",
-                        logSize,
-                        "ARGOSY_BACKUP_URL",
-                        "file:" + setup.backup,
-                        "ARGOSY_BACKUP_KEY_FILE",
-                        keyFile.toString()));
-        execute(start);
-        await("a leader", () -> {
-            leader = leader % REPLICAS + 1;
-            return scrapeLeader().getOrDefault("argosy_raft_leader", 0.0) == 1;
-        });
+        Files.createDirectories(setup.work);
+        primary.execute(new ProcessBuilder("scripts/argosy", "backup", "keygen", keyFile.toString()));
+        primary.start(Map.of(
+                "ARGOSY_RAFT_MAX_BYTES",
+                logSize,
+                "ARGOSY_BACKUP_URL",
+                "file:" + setup.backup,
+                "ARGOSY_BACKUP_KEY_FILE",
+                keyFile.toString()));
     }
 
-    Driver openDriver() {
-        return new ArgosyDriver(
-                new Driver.Setup(endpoints(), Map.of("secretFile", secretFile().toString()), Optional.empty()));
-    }
-
-    ResourceUsageMeter meter() {
-        return new ResourceUsageMeter(Optional.of(primary));
-    }
-
-    String leaderName() {
-        return "broker-" + leader;
+    ScriptedCluster primary() {
+        return primary;
     }
 
     /**
@@ -103,10 +85,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
      * Either event would distort the benchmark results.
      */
     Map<String, Double> leaderMetrics() throws IOException, InterruptedException {
-        Map<String, Double> metrics = scrapeLeader();
-        if (metrics.getOrDefault("argosy_raft_leader", 0.0) != 1) {
-            throw new IOException("replica " + leader + " has lost its leadership; see the logs in " + setup.work);
-        }
+        Map<String, Double> metrics = primary.leaderMetrics();
         if (metrics.getOrDefault("argosy_backup_gaps_total", 0.0) > 0) {
             throw new IOException("the backup was slower than the load, and has a gap");
         }
@@ -118,33 +97,24 @@ final class BackupBenchmarkCluster implements AutoCloseable {
                 .orElseThrow(() -> new IOException("the leader has no metric " + name));
     }
 
-    private Map<String, Double> scrapeLeader() throws IOException, InterruptedException {
-        return ReplicaMetricsScraper.read(Integer.toString(port(leader) + 3));
-    }
-
     double leaderPeakMebibytes() {
-        return peakMebibytes(
-                Optional.ofNullable(meter().servers().get(leaderName())).orElseThrow());
+        return peakMebibytes(primary.leaderPid());
     }
 
     /** Enables the backup, and waits until it has uploaded the existing log. */
     void enableBackup() throws Exception {
-        argosy("backup", "enable");
+        primary.argosy("backup", "enable");
         await("the first checkpoint of the backup", () -> leaderMetric("argosy_backup_state") == ARCHIVING);
     }
 
     /** Disables the backup, without deleting the files in the backup directory. */
     void disableBackup() throws IOException, InterruptedException {
-        argosy("backup", "disable", "--yes");
-    }
-
-    void deleteBackup() throws IOException {
-        delete(setup.backup);
+        primary.argosy("backup", "disable", "--yes");
     }
 
     /** Kills all replicas of the primary cluster at once. The cluster's name server keeps running. */
     void killPrimary() throws IOException, InterruptedException {
-        execute(clusterScript("kill", "all"));
+        primary.script("kill", "all");
     }
 
     /**
@@ -164,7 +134,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
                                     + standbyAddress(3, 0) + "]",
                             "self: " + replica,
                             "dataFolder: " + quoted(standby.resolve("broker-" + replica)),
-                            "secretFile: " + quoted(secretFile()),
+                            "secretFile: " + quoted(primary.secretFile()),
                             "namesrv: 127.0.0.1:" + (setup.basePort + 1),
                             "raft: {maxBytes: " + logSize + "}",
                             "backup: {url: " + quoted("file:" + setup.backup) + ", keyFile: " + quoted(keyFile) + "}",
@@ -182,7 +152,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         if (!standbys.get(replica - 1).isAlive()) {
             throw new IOException("standby replica " + replica + " has exited; see its log in " + setup.work);
         }
-        return ReplicaMetricsScraper.readiness(Integer.toString(port(REPLICAS + replica) + 3))
+        return ReplicaMetricsScraper.readiness(Integer.toString(standbyPort(replica, 3)))
                 .flatMap(ReplayProgress::parse);
     }
 
@@ -195,7 +165,8 @@ final class BackupBenchmarkCluster implements AutoCloseable {
      * command's JSON output.
      */
     String promoteStandby() throws IOException, InterruptedException {
-        return argosy("backup", "promote", "--admin", standbyAddress(1, 2), "--take-over", "--yes", "-o", "json");
+        return primary.argosy(
+                "backup", "promote", "--admin", standbyAddress(1, 2), "--take-over", "--yes", "-o", "json");
     }
 
     /** Kills the standby replicas, and deletes their data. */
@@ -206,35 +177,12 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         delete(standby);
     }
 
-    /** Polls until the condition holds, and fails after two minutes. */
-    static void await(String what, Callable<Boolean> condition) throws Exception {
-        long startNanos = System.nanoTime();
-        while (!condition.call()) {
-            if (System.nanoTime() - startNanos > WAIT_MAX.toNanos()) {
-                throw new IOException("timed out while waiting for " + what);
-            }
-            DeadlineSleeper.seconds(POLL_SECONDS);
-        }
-    }
-
     @Override
     public void close() throws IOException {
         deleteStandby();
-        if (Files.exists(primary.resolve("cluster.env"))) {
-            try {
-                execute(clusterScript("stop"));
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new IOException("interrupted while stopping the cluster in " + primary, e);
-            }
-        }
-        if (Files.exists(primary.resolve("logs"))) {
-            delete(setup.work.resolve("primary-logs"));
-            Files.move(primary.resolve("logs"), setup.work.resolve("primary-logs"));
-        }
-        delete(primary);
+        primary.close();
         delete(keyFile);
-        deleteBackup();
+        delete(setup.backup);
     }
 
     private static double peakMebibytes(long pid) {
@@ -243,65 +191,15 @@ final class BackupBenchmarkCluster implements AutoCloseable {
                 .orElseThrow(() -> new IllegalStateException("process " + pid + " has exited"));
     }
 
-    private int port(int replica) {
-        return setup.basePort + 10 * replica;
-    }
-
     private String standbyAddress(int replica, int portOffset) {
-        return "127.0.0.1:" + (port(REPLICAS + replica) + portOffset);
+        return "127.0.0.1:" + standbyPort(replica, portOffset);
     }
 
-    private String endpoints() {
-        return "127.0.0.1:" + setup.basePort;
-    }
-
-    private Path secretFile() {
-        return primary.resolve("cluster.secret");
+    private int standbyPort(int replica, int portOffset) {
+        return primary.port(REPLICAS + replica) + portOffset;
     }
 
     private static String quoted(Object yamlValue) {
         return "'" + yamlValue.toString().replace("'", "''") + "'";
-    }
-
-    private ProcessBuilder clusterScript(String... arguments) {
-        ProcessBuilder command = new ProcessBuilder("scripts/cluster.sh");
-        command.command().addAll(List.of(arguments));
-        command.command().addAll(List.of("--dir", primary.toString(), "--base-port", Integer.toString(setup.basePort)));
-        return command;
-    }
-
-    private String argosy(String... arguments) throws IOException, InterruptedException {
-        ProcessBuilder command = new ProcessBuilder("scripts/argosy");
-        command.command().addAll(List.of(arguments));
-        command.command()
-                .addAll(List.of(
-                        "--endpoints",
-                        endpoints(),
-                        "--secret-file",
-                        secretFile().toString()));
-        return execute(command);
-    }
-
-    /** Runs a command, and returns its standard output. */
-    private String execute(ProcessBuilder command) throws IOException, InterruptedException {
-        Path output = setup.work.resolve("command.out");
-        Process process = command.redirectOutput(output.toFile())
-                .redirectError(Redirect.appendTo(log.toFile()))
-                .start();
-        if (!process.waitFor(WAIT_MAX.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
-            process.destroyForcibly();
-            throw new IOException(String.join(" ", command.command()) + " failed; see " + log);
-        }
-        return Files.readString(output);
-    }
-
-    private static void delete(Path tree) throws IOException {
-        if (Files.exists(tree)) {
-            try (Stream<Path> files = Files.walk(tree)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
-        }
     }
 }

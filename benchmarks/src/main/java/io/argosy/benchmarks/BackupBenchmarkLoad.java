@@ -2,9 +2,10 @@ package io.argosy.benchmarks;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.HdrHistogram.Histogram;
 
-/** The load of the backup benchmark: one producer that sends random 1 KiB bodies at a fixed rate until it is closed. */
+/** The load of the backup benchmark: one producer that sends random 1 KiB bodies at a fixed rate. */
 final class BackupBenchmarkLoad implements AutoCloseable {
 
     static final String TOPIC = "backup-benchmark";
@@ -15,19 +16,31 @@ final class BackupBenchmarkLoad implements AutoCloseable {
     private final LoadStatistics statistics = new LoadStatistics();
     private final Driver driver;
     private final Driver.Sender sender;
-    private final LoadGenerator generator;
+    private Optional<LoadGenerator> generator = Optional.empty();
 
-    BackupBenchmarkLoad(BackupBenchmarkCluster cluster, double megabytesPerSecond) throws Exception {
-        driver = cluster.openDriver();
+    /** Creates the topic and the producer, without sending yet. */
+    BackupBenchmarkLoad(BackupBenchmarkCluster cluster) throws Exception {
+        driver = cluster.primary().openDriver();
         driver.createTopic(TOPIC, QUEUES);
         sender = driver.sender();
-        generator = LoadGenerator.start(
+    }
+
+    /** Starts sending, and returns this object. */
+    BackupBenchmarkLoad start(double megabytesPerSecond) {
+        generator = Optional.of(LoadGenerator.start(
                 LoadGenerator.LoadProfile.paced(
                         new SendTargetSelector(List.of(TOPIC), QUEUES, false),
                         BODY_BYTES,
                         megabytesPerSecond * 1e6 / BODY_BYTES),
                 List.of(sender),
-                statistics);
+                statistics));
+        return this;
+    }
+
+    /** Stops sending, and waits until the messages in flight are acknowledged. The load can then be started again. */
+    void finish() throws Exception {
+        generator.orElseThrow().finish();
+        requireNoFailure();
     }
 
     /**
@@ -54,7 +67,7 @@ final class BackupBenchmarkLoad implements AutoCloseable {
 
     /** Stops sending new messages, without waiting for those that are in flight. */
     void stop() {
-        generator.stop();
+        generator.ifPresent(LoadGenerator::stop);
     }
 
     @Override

@@ -56,6 +56,11 @@ final class ScriptedCluster implements AutoCloseable {
         ProcessBuilder start = scriptCommand("start", "--nodes", Integer.toString(replicas));
         start.environment().putAll(settings);
         execute(start);
+        awaitLeader();
+    }
+
+    /** Finds the current leader, to which the other methods then refer. */
+    void awaitLeader() throws Exception {
         await("a leader", () -> {
             leader = leader % replicas + 1;
             return scrapeLeader().getOrDefault("argosy_raft_leader", 0.0) == 1;

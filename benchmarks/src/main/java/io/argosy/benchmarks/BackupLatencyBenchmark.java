@@ -1,0 +1,151 @@
+package io.argosy.benchmarks;
+
+import static io.argosy.benchmarks.BackupBenchmark.print;
+import static io.argosy.benchmarks.BackupBenchmark.summarize;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Compares the latency of sends with and without the continuous backup.
+ *
+ * <p>Two clusters run side by side, one of them with the backup, and receive the load in turns of a few seconds. Other
+ * load on the machine therefore affects both about equally. After half of the rounds, the backup moves to the other
+ * cluster, which cancels any difference between the two clusters themselves.
+ */
+final class BackupLatencyBenchmark {
+
+    /** The number of turns with which each cluster warms up. */
+    private static final int WARM_UP_ROUNDS = 18;
+
+    /** The unmeasured start of a turn, in which the log cache fills and the first uploads begin. */
+    private static final double LEAD_IN_SECONDS = 0.7;
+
+    private static final double TURN_SECONDS = 3;
+
+    /** The rounds that are discarded after the backup was enabled or disabled, which makes the JVMs recompile code. */
+    private static final int SETTLING_ROUNDS = 2;
+
+    private record Side(BackupBenchmarkCluster cluster, BackupBenchmarkLoad load) {}
+
+    /** @param stealShare the part of the machine's CPU time that its hypervisor withheld */
+    private record Turn(Histogram nanos, double leaderSecondsPerGigabyte, double stealShare) {
+        double millisAt(double percentile) {
+            return nanos.getValueAtPercentile(percentile) / 1e6;
+        }
+    }
+
+    private record Round(Turn with, Turn without) {
+        double p99ChangePercent() {
+            return 100 * (with.millisAt(99) / without.millisAt(99) - 1);
+        }
+    }
+
+    private final double megabytesPerSecond;
+    private final double scale;
+    private final List<Round> rounds = new ArrayList<>();
+
+    /** @param scale the factor by which durations are multiplied */
+    BackupLatencyBenchmark(double megabytesPerSecond, double scale) {
+        this.megabytesPerSecond = megabytesPerSecond;
+        this.scale = scale;
+    }
+
+    void run(BackupBenchmarkCluster.Setup setup, String logSize, int roundCount) throws Exception {
+        try (BackupBenchmarkCluster first = BackupBenchmarkCluster.start(setup, logSize);
+                BackupBenchmarkCluster second = BackupBenchmarkCluster.start(setup.second(), logSize)) {
+            first.enableBackup();
+            second.enableBackup();
+            try (BackupBenchmarkLoad firstLoad = new BackupBenchmarkLoad(first);
+                    BackupBenchmarkLoad secondLoad = new BackupBenchmarkLoad(second)) {
+                Side one = new Side(first, firstLoad);
+                Side other = new Side(second, secondLoad);
+                warmUp(one, other, WARM_UP_ROUNDS);
+                // An election during the warm-up is harmless.
+                first.primary().awaitLeader();
+                second.primary().awaitLeader();
+
+                second.disableBackup();
+                measure(one, other, (roundCount + 1) / 2);
+                first.disableBackup();
+                second.enableBackup();
+                measure(other, one, roundCount / 2);
+            }
+        }
+        printSummary();
+    }
+
+    private void warmUp(Side one, Side other, int roundCount) throws Exception {
+        for (int i = 0; i < 2 * roundCount; i++) {
+            BackupBenchmarkLoad load = (i % 2 == 0 ? one : other).load;
+            load.start(megabytesPerSecond);
+            DeadlineSleeper.seconds((LEAD_IN_SECONDS + TURN_SECONDS) * scale);
+            load.finish();
+        }
+    }
+
+    private void measure(Side with, Side without, int roundCount) throws Exception {
+        warmUp(with, without, SETTLING_ROUNDS);
+        for (int i = 0; i < roundCount; i++) {
+            Round round = new Round(turn(with), turn(without));
+            rounds.add(round);
+            print(
+                    "round %2d: p99 %6.1f ms with backup, %6.1f ms without (%+4.0f %%); steal %2.0f %% and %2.0f %%",
+                    rounds.size(),
+                    round.with.millisAt(99),
+                    round.without.millisAt(99),
+                    round.p99ChangePercent(),
+                    100 * round.with.stealShare,
+                    100 * round.without.stealShare);
+        }
+    }
+
+    private Turn turn(Side side) throws Exception {
+        ScriptedCluster servers = side.cluster.primary();
+        side.load.start(megabytesPerSecond);
+        DeadlineSleeper.seconds(LEAD_IN_SECONDS * scale);
+        ResourceUsageMeter.OpenInterval interval = servers.meter().begin();
+        long before = side.load.acknowledged();
+        side.load.takeLatencies();
+        DeadlineSleeper.seconds(TURN_SECONDS * scale);
+        side.load.finish();
+        Histogram nanos = side.load.takeLatencies();
+        long messages = side.load.acknowledged() - before;
+        IntervalMeasurements used = interval.end(messages, 0);
+        // This call fails if the leader has changed or the backup has a gap.
+        side.cluster.leaderMetrics();
+        return new Turn(
+                nanos,
+                used.servers().getOrDefault(servers.leaderName(), 0.0)
+                        * 1e9
+                        / (messages * BackupBenchmarkLoad.BODY_BYTES),
+                used.stolen() / (used.seconds() * used.processors()));
+    }
+
+    private void printSummary() {
+        printSide("with backup", Round::with);
+        printSide("without backup", Round::without);
+        summarize("change of the p99 within a round, %", rounds, Round::p99ChangePercent);
+        double with = p99OfAllMillis(Round::with);
+        double without = p99OfAllMillis(Round::without);
+        print(
+                "p99 of the sends of all rounds: %.1f ms with backup, %.1f ms without (%+.0f %%)",
+                with, without, 100 * (with / without - 1));
+    }
+
+    private void printSide(String name, Function<Round, Turn> side) {
+        List<Turn> turns = rounds.stream().map(side).toList();
+        summarize("send p50 " + name + ", ms", turns, turn -> turn.millisAt(50));
+        summarize("send p99 " + name + ", ms", turns, turn -> turn.millisAt(99));
+        summarize("leader CPU seconds per GB " + name, turns, Turn::leaderSecondsPerGigabyte);
+        summarize("steal time " + name + ", %", turns, turn -> 100 * turn.stealShare);
+    }
+
+    private double p99OfAllMillis(Function<Round, Turn> side) {
+        Histogram nanos = new Histogram(3);
+        rounds.forEach(round -> nanos.add(side.apply(round).nanos));
+        return nanos.getValueAtPercentile(99) / 1e6;
+    }
+}
