@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
@@ -42,6 +41,7 @@ public final class DirectoryStore implements ObjectStore {
     private static final Pattern KEY = Pattern.compile("([^./\\\\][^/\\\\]*(/|$))*");
 
     private final Path root;
+    private final ObjectFileWriter writer = new ObjectFileWriter();
     private final AtomicBoolean incomingCleaned = new AtomicBoolean();
 
     /** Creates a store in a directory. The first write creates the directory if necessary. */
@@ -60,11 +60,7 @@ public final class DirectoryStore implements ObjectStore {
             createDirectory(incoming);
             createDirectory(directory);
             try {
-                try (FileChannel channel =
-                        FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                    LocalFiles.write(channel, content);
-                    channel.force(true);
-                }
+                writer.create(temporary, content);
                 if (!incomingCleaned.getAndSet(true)) {
                     deleteAbandoned(incoming, Files.getLastModifiedTime(temporary));
                 }
