@@ -9,9 +9,11 @@ import io.argosy.raft.StateMachine;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -32,6 +34,7 @@ public final class SingleNodeRaft extends LoneRaft {
     private long lostUpTo;
     private boolean applying;
     private boolean cached = true;
+    private final Set<byte[]> readBuffers = new HashSet<>();
     private boolean leading = true;
     private boolean setRejectsWrites;
     private long term = 1;
@@ -80,6 +83,11 @@ public final class SingleNodeRaft extends LoneRaft {
 
     public synchronized void refuseNothing() {
         refusal = Optional.empty();
+    }
+
+    /** Returns the number of different arrays into which entries have been read. */
+    public synchronized int readBufferCount() {
+        return readBuffers.size();
     }
 
     /** Whether {@link LogReader#cached} finds entries. */
@@ -245,6 +253,22 @@ public final class SingleNodeRaft extends LoneRaft {
             } catch (TrimmedException e) {
                 return CompletableFuture.failedFuture(e);
             }
+        }
+
+        /** Returns views of the buffer as a real log does, so that a test fails if it reuses the buffer too early. */
+        @Override
+        public List<LogEntry> readBlocking(long[] indexes, int from, int to, ByteBuffer room) {
+            LogEntry entry = readBlocking(indexes[from], 1).get(0);
+            if (entry.payloadBytes() > room.clear().remaining()) {
+                return List.of(entry);
+            }
+            synchronized (SingleNodeRaft.this) {
+                if (room.hasArray()) {
+                    readBuffers.add(room.array());
+                }
+            }
+            ByteBuffer view = room.put(entry.payload()).slice(0, entry.payloadBytes());
+            return List.of(LogEntry.of(entry.index(), entry.term(), entry.type(), view, entry.payloadCrc()));
         }
 
         @Override

@@ -96,6 +96,8 @@ class ScatteredReadTest {
                 for (int at = 0; at < indexes.length; reads++) {
                     List<LogEntry> entries = store.log().read(indexes, at, indexes.length, room);
                     assertThat(entries).isNotEmpty();
+                    // The caller may use the bytes after the buffer's position.
+                    room.put(new byte[Math.min(room.remaining(), 4096)]);
                     for (LogEntry entry : entries) {
                         assertThat(entry.index()).isEqualTo(indexes[at]);
                         assertThat(bytesOf(entry.payload())).isEqualTo(payloads.get((int) indexes[at] - 1));

@@ -325,7 +325,8 @@ final class ArchiveSession {
 
     private void archive(OpenJournal parts, ChunkPipeline pipeline) {
         boolean handingOver = initial.mode() == BackupState.Mode.HANDING_OVER;
-        pipeline.advance(handingOver || context.dependencies.retentionWaits().getAsBoolean());
+        boolean urgent = handingOver || context.dependencies.retentionWaits().getAsBoolean();
+        pipeline.advance(urgent);
         // Never upload a checkpoint (a state snapshot) while expired backup objects are being deleted. The new
         // checkpoint may reuse objects of an older checkpoint, and those could be among the deleted ones.
         parts.checkpoints.advance(progress, !parts.maintenance.isExpiring());
@@ -333,7 +334,7 @@ final class ArchiveSession {
             parts.maintenance.advance(progress, this::verified);
         }
         if (journal.isReady()) {
-            writeJournal(parts, pipeline);
+            writeJournal(parts, pipeline, urgent);
         }
         reporter.orElseThrow().advance(progress, false);
         if (handingOver
@@ -351,14 +352,14 @@ final class ArchiveSession {
      * Starts the most urgent write to the backup's journal (its list of uploaded objects). Recording uploaded log
      * entries has a low priority. Under load, some are always waiting, and they would starve the other writes.
      */
-    private void writeJournal(OpenJournal parts, ChunkPipeline pipeline) {
+    private void writeJournal(OpenJournal parts, ChunkPipeline pipeline, boolean urgent) {
         JournalWriter writer = parts.writer;
         ProgressReporter report = reporter.orElseThrow();
         Optional<ReplaceClusterSettings> users =
                 context.dependencies.state().settings().current();
         Optional<CheckpointUpload> checkpoint = parts.checkpoints.committable(progress.archivedIndex());
         OptionalLong cutoffMillis = parts.maintenance.takeExpiryCutoff();
-        List<ChunkRef> uploaded = pipeline.committable();
+        List<ChunkRef> uploaded = pipeline.committable(urgent);
         if (cutoffMillis.isPresent()) {
             commit("expire old objects", () -> writer.commitExpiry(cutoffMillis.getAsLong(), context.millis()), () -> {
                 parts.maintenance.expiryCommitted(cutoffMillis.getAsLong());

@@ -1,15 +1,12 @@
 package io.argosy.broker.leader.backup;
 
-import io.argosy.archive.ArchivedEntry;
-import io.argosy.archive.ChunkBuilder;
 import io.argosy.archive.ChunkRef;
 import io.argosy.archive.JournalWriter;
 import io.argosy.archive.LogPosition;
+import io.argosy.broker.leader.backup.ChunkReader.Contents;
 import io.argosy.broker.leader.backup.SessionContext.AppliedEnd;
-import io.argosy.broker.state.command.Command;
-import io.argosy.raft.EntryType;
-import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftStatus;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -40,16 +37,11 @@ final class ChunkPipeline {
      */
     private static final long CHUNK_BYTES = 8 << 20;
 
-    private static final int READ_BYTES = 256 << 10;
-
     /**
-     * The log entries that are uploaded together as one backup object.
-     *
-     * @param logBytes the size of these entries in the log
-     * @param onlyProgress whether all of these entries merely record the backup's own progress (BACKUP_PROGRESS
-     *     commands)
+     * The time for which uploaded chunks are collected after a commit, unless many are waiting. A commit costs three requests to the store and
+     * a Raft entry, regardless of the number of chunks.
      */
-    private record Contents(ChunkBuilder entries, long logBytes, boolean onlyProgress) {}
+    private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(1);
 
     /**
      * A batch of log entries that is not yet committed to the backup. It holds the entries until their upload succeeds,
@@ -60,23 +52,25 @@ final class ChunkPipeline {
         final long sinceMillis = unreadSinceMillis;
         final long logBytes;
         final boolean onlyProgress;
-        Optional<ChunkBuilder> entries;
+        Optional<Contents> entries;
         Optional<ChunkRef> stored = Optional.empty();
 
         Chunk(Contents contents) {
-            logBytes = contents.logBytes;
-            onlyProgress = contents.onlyProgress;
-            entries = Optional.of(contents.entries);
+            logBytes = contents.logBytes();
+            onlyProgress = contents.onlyProgress();
+            entries = Optional.of(contents);
         }
     }
 
     private final SessionContext context;
     private final JournalWriter writer;
+    private final ChunkReader source;
     private final TaskSlot reader;
     private final Deque<Chunk> chunks = new ArrayDeque<>();
 
     private LogPosition lastRead;
     private long lastReadNanos;
+    private long lastCommitNanos;
 
     /**
      * How many bytes of the log have been read for upload, counted in the same way as {@link AppliedEnd#bytes}. This is
@@ -100,8 +94,10 @@ final class ChunkPipeline {
     ChunkPipeline(SessionContext context, JournalWriter writer, LogPosition last) {
         this.context = context;
         this.writer = writer;
+        this.source = new ChunkReader(context);
         this.reader = new TaskSlot(context);
         this.lastRead = last;
+        this.lastCommitNanos = context.nanos() - COMMIT_INTERVAL.toNanos();
         this.readBytes = context.applied().bytes()
                 - estimateBytesAfter(context.dependencies.raft().status(), last.index());
         this.unreadSinceMillis = last.index() < context.applied().index() ? last.timeMillis() : 0;
@@ -125,11 +121,13 @@ final class ChunkPipeline {
         Runnable pause = urgent || hasBacklog ? () -> {} : context.environment.pause();
         for (Chunk chunk : chunks) {
             if (chunk.entries.isPresent() && chunk.upload.isReady()) {
-                ChunkBuilder entries = chunk.entries.get();
-                chunk.upload.run("upload log entries", () -> writer.upload(entries, context.term, pause), stored -> {
-                    chunk.entries = Optional.empty();
-                    chunk.stored = Optional.of(stored);
-                });
+                Contents contents = chunk.entries.get();
+                chunk.upload.run(
+                        "upload log entries", () -> writer.upload(contents.entries(), context.term, pause), stored -> {
+                            source.release(contents);
+                            chunk.entries = Optional.empty();
+                            chunk.stored = Optional.of(stored);
+                        });
             }
         }
         if (end.index() <= lastRead.index()) {
@@ -145,20 +143,21 @@ final class ChunkPipeline {
         boolean hasRoom = chunks.size() < UNCOMMITTED_MAX
                 && chunks.stream().filter(chunk -> chunk.entries.isPresent()).count() < UPLOADS_MAX;
         if (due && hasRoom && !isBehindTrim() && reader.isReady() && context.mayUpload()) {
-            read(end);
+            read(end, hasBacklog);
         }
     }
 
-    private void read(AppliedEnd end) {
+    private void read(AppliedEnd end, boolean hasBacklog) {
         LogPosition previous = lastRead;
         long startMillis = context.millis();
         lastReadNanos = context.nanos();
-        reader.run("read log entry " + (previous.index() + 1), () -> readChunk(previous, end.index()), contents -> {
+        String what = "read log entry " + (previous.index() + 1);
+        reader.run(what, () -> source.read(previous, end.index(), hasBacklog), contents -> {
             chunks.add(new Chunk(contents));
-            context.chargeUpload(contents.logBytes);
-            lastRead = contents.entries.last();
+            context.chargeUpload(contents.logBytes());
+            lastRead = contents.entries().last();
             if (lastRead.index() < end.index()) {
-                readBytes += contents.logBytes;
+                readBytes += contents.logBytes();
                 unreadSinceMillis = lastRead.timeMillis();
             } else {
                 catchingUp = false;
@@ -166,34 +165,6 @@ final class ChunkPipeline {
                 unreadSinceMillis = context.applied().index() > end.index() ? startMillis : 0;
             }
         });
-    }
-
-    /** Reads the log entries after {@code previous} into one chunk. Runs on the I/O executor. */
-    private Contents readChunk(LogPosition previous, long lastIndex) {
-        ChunkBuilder chunk = new ChunkBuilder(previous);
-        long logBytes = 0;
-        boolean onlyProgress = true;
-        long next = previous.index() + 1;
-        while (next <= lastIndex && !chunk.isFull()) {
-            for (LogEntry entry : context.dependencies.log().readBlocking(next, READ_BYTES)) {
-                if (next > lastIndex || chunk.isFull()) {
-                    break;
-                }
-                boolean command = entry.type() == EntryType.COMMAND;
-                chunk.add(new ArchivedEntry(
-                        entry.index(),
-                        entry.term(),
-                        entry.type().code(),
-                        command ? Command.timestampMillisOf(entry.payload()) : 0,
-                        entry.payloadCrc(),
-                        entry.payload()));
-                logBytes += entry.frameBytes();
-                onlyProgress =
-                        onlyProgress && command && Command.kindOf(entry.payload()) == Command.Kind.BACKUP_PROGRESS;
-                next++;
-            }
-        }
-        return new Contents(chunk, logBytes, onlyProgress);
     }
 
     private boolean isBehindTrim() {
@@ -211,8 +182,19 @@ final class ChunkPipeline {
     /**
      * Returns the uploaded chunks (batches of log entries) that can be committed to the backup. Chunks are committed in
      * log order, so the list ends before the first unfinished upload.
+     *
+     * @param urgent whether to return the chunks even if the last commit was less than {@link #COMMIT_INTERVAL} or
+     *     {@code backup.interval} ago
      */
-    List<ChunkRef> committable() {
+    List<ChunkRef> committable(boolean urgent) {
+        boolean due = urgent
+                || chunks.size() >= UNCOMMITTED_MAX / 2
+                || context.hasPassed(lastCommitNanos, COMMIT_INTERVAL)
+                || context.hasPassed(
+                        lastCommitNanos, context.environment.config().interval());
+        if (!due) {
+            return List.of();
+        }
         return chunks.stream()
                 .takeWhile(chunk -> chunk.stored.isPresent())
                 .map(chunk -> chunk.stored.orElseThrow())
@@ -225,6 +207,7 @@ final class ChunkPipeline {
      * @return false if they contain only the backup's own progress reports
      */
     boolean committed(int count) {
+        lastCommitNanos = context.nanos();
         boolean onlyProgress = true;
         for (int i = 0; i < count; i++) {
             onlyProgress &= chunks.removeFirst().onlyProgress;

@@ -6,15 +6,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.ArchivedEntry;
+import io.argosy.archive.ChunkBuilder;
+import io.argosy.archive.EntryReader;
 import io.argosy.archive.InMemoryStore;
+import io.argosy.archive.InMemoryStore.Fault;
 import io.argosy.archive.JournalHead;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.proto.v1.BackupInfo.State;
+import io.argosy.raft.LogEntry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -93,6 +100,57 @@ final class BusyLogBackupTest {
 
         assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
         assertThat(replica.pauses).as("the pauses of the second chunk").isEqualTo(64);
+    }
+
+    @Test
+    void backlogIsReadIntoReusedBuffersThatOutliveFailedUploads() throws IOException {
+        enable();
+        replica.raft.cacheEntries(false);
+        long firstIndex = replica.raft.status().appliedIndex() + 1;
+        Set<String> failedOnce = new HashSet<>();
+        store.setFaults(
+                (operation, key) -> key.contains("/log/") && failedOnce.add(key) ? Fault.DROP_REQUEST : Fault.NONE);
+
+        long lastIndex = write((ChunkPipeline.UPLOADS_MAX + 2) * ChunkBuilder.TARGET_BYTES);
+        replica.run(SETTLE);
+
+        assertThat(replica.raft.readBufferCount()).isEqualTo(ChunkPipeline.UPLOADS_MAX);
+        EntryReader backup = new Archive(store, ArchiveKeys.NONE, "g1")
+                .currentTimeline()
+                .orElseThrow()
+                .read(firstIndex, lastIndex, Runnable::run);
+        long index = firstIndex;
+        while (backup.next() instanceof EntryReader.Entries chunk) {
+            for (ArchivedEntry entry : chunk.entries()) {
+                LogEntry logged = replica.raft.log().readBlocking(index++, 1).get(0);
+                assertThat(entry.payload()).isEqualTo(logged.payload());
+            }
+        }
+        assertThat(index).isEqualTo(lastIndex + 1);
+    }
+
+    @Test
+    void chunksOfOneSecondShareAJournalRecord() {
+        enable();
+        long recordsBefore = countKeys("/journal/");
+        long chunksBefore = countKeys("/log/");
+
+        long index = 0;
+        for (int i = 0; i < 5; i++) {
+            index = write(ChunkBuilder.TARGET_BYTES);
+            replica.run(Duration.ofMillis(200));
+        }
+        replica.run(Duration.ofMillis(300));
+
+        assertThat(replica.status().getArchivedIndex()).isEqualTo(index);
+        assertThat(countKeys("/log/") - chunksBefore).isEqualTo(5);
+        assertThat(countKeys("/journal/") - recordsBefore)
+                .as("one record at once, and one a second later")
+                .isEqualTo(2);
+    }
+
+    private long countKeys(String part) {
+        return store.keys().stream().filter(key -> key.contains(part)).count();
     }
 
     @Test

@@ -47,7 +47,7 @@ class PlantedBugDetectionTest {
                 new Fault(
                         Rule.BACKUP_PREFIX,
                         "entries of earlier leaders are archived with the term of the writer",
-                        "leader/backup/ChunkPipeline.java",
+                        "leader/backup/ChunkReader.java",
                         "entry.term(),",
                         "context.term,",
                         28),
