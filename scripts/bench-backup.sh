@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the continuous backup, the replay and the promotion of a standby, on dedicated clusters of three replicas.
+# Measures the continuous backup, the replay and the promotion of a standby, on dedicated clusters.
 [ -n "${BASH_VERSION:-}" ] || exec bash "$0" "$@"
 set -euo pipefail
 . "$(dirname "$0")/own-cluster.sh"
@@ -7,10 +7,10 @@ set -euo pipefail
 usage() {
   cat <<'EOF'
 Usage: scripts/bench-backup.sh [--parts PART,...] [--rate MB] [--rounds N] [--time-percent N] [--dir DIR]
-                               [--backup-dir DIR] [--base-port PORT] [--idle-poll]
+                               [--backup-dir DIR] [--base-port PORT] [--replicas N] [--idle-poll]
 
 Measures an encrypted backup to a directory under a steady load, and prints every round and the medians. Each part takes
-up to six minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
+up to nine minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
                        latency    p99 of sends with and without the backup
@@ -19,11 +19,13 @@ up to six minutes on two idle cores. The script needs 12 GB of free disk space, 
                        replay     the rate and the memory of three replicas that replay a backup
                        promotion  the take-over by a standby after the primary was killed
   --rate MB          load in MB/s (default 50)
-  --rounds N         rounds per part (default 30 for latency, 2 for replay and promotion; memory has one)
+  --rounds N         rounds per part (default 40 for latency, 2 for replay and promotion; memory has one)
   --time-percent N   reduce all durations and data sizes to N percent to try the command out
   --dir DIR          data, logs and results.txt (default ./data/bench-backup)
   --backup-dir DIR   existing directory below which the backup is written, for example on another disk (default: --dir)
   --base-port PORT   first of the 80 ports that the servers use (default 24700)
+  --replicas N       replicas in the latency part (default 3). With 1, the leader does not share the cores with its
+                     followers, as in a cluster of several machines
   --idle-poll        keep idle cores spinning at the lowest priority, like the kernel option idle=poll. In a virtual
                      machine, waking an idle core can take milliseconds, which hides small differences in latency
 
@@ -40,6 +42,7 @@ while [ $# -gt 0 ]; do
     --base-port) need_base_port "$1" "${2:-}"; base_port=$2; shift 2 ;;
     --parts) need "$1" "names with commas" "${2:-}"; parts=$2; shift 2 ;;
     --rate | --rounds) need_number "$1" 1 1000 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
+    --replicas) need_number "$1" 1 3 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --time-percent) need_number "$1" 1 100 "${2:-}"; options+=("$1" "$2"); shift 2 ;;
     --idle-poll) idle_poll=--idle-poll; shift ;;
     -h | --help) usage; exit 0 ;;

@@ -63,8 +63,8 @@ final class BackupBenchmark {
     }
 
     /** Compares the latency of sends with and without the backup. */
-    void latency() throws Exception {
-        new BackupLatencyBenchmark(megabytesPerSecond, scale).run(setup, LOG_SIZE, rounds);
+    void latency(int replicas) throws Exception {
+        new BackupLatencyBenchmark(megabytesPerSecond, scale).run(setup, LOG_SIZE, replicas, rounds);
     }
 
     private static void printRecoveryPoint(Histogram lagMillis) {
@@ -75,7 +75,7 @@ final class BackupBenchmark {
 
     /** Measures the leader's peak memory without a backup, and then while the backup grows tenfold, and the recovery point. */
     void memory() throws Exception {
-        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, MEMORY_LOG_SIZE);
+        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, MEMORY_LOG_SIZE, REPLICAS);
                 BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
             DeadlineSleeper.seconds(MEMORY_BASELINE_SECONDS * scale);
             double without = cluster.leaderPeakMebibytes();
@@ -94,7 +94,7 @@ final class BackupBenchmark {
     /** Writes a backup, and measures the rate and the peak memory with which three replicas replay it at once. */
     void replay() throws Exception {
         List<ReplicaReplay> replays = new ArrayList<>();
-        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE)) {
+        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE, REPLICAS)) {
             cluster.enableBackup();
             double bytes;
             try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
@@ -162,7 +162,7 @@ final class BackupBenchmark {
     }
 
     private Failover failover() throws Exception {
-        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE)) {
+        try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE, REPLICAS)) {
             cluster.enableBackup();
             cluster.startStandby(LOG_SIZE);
             await("the standby", () -> isStandbyWithin(cluster, Integer.MAX_VALUE));

@@ -44,16 +44,16 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     private final Path keyFile;
     private final List<Process> standbys = new ArrayList<>();
 
-    private BackupBenchmarkCluster(Setup setup) {
+    private BackupBenchmarkCluster(Setup setup, int replicas) {
         this.setup = setup;
-        primary = new ScriptedCluster(setup.work.resolve("primary"), setup.basePort, REPLICAS);
+        primary = new ScriptedCluster(setup.work.resolve("primary"), setup.basePort, replicas);
         standby = setup.work.resolve("standby");
         keyFile = setup.work.resolve("backup.key");
     }
 
     /** Starts the primary cluster with an encrypted backup that is configured, but not enabled. */
-    static BackupBenchmarkCluster start(Setup setup, String logSize) throws Exception {
-        BackupBenchmarkCluster cluster = new BackupBenchmarkCluster(setup);
+    static BackupBenchmarkCluster start(Setup setup, String logSize, int replicas) throws Exception {
+        BackupBenchmarkCluster cluster = new BackupBenchmarkCluster(setup, replicas);
         try {
             cluster.startPrimary(logSize);
             return cluster;

@@ -32,6 +32,9 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
     @Option(names = "--parts", required = true, split = ",")
     private List<Part> parts = List.of();
 
+    @Option(names = "--replicas")
+    private int replicas = BackupBenchmarkCluster.REPLICAS;
+
     @Override
     public Integer call() throws Exception {
         for (Part part : parts) {
@@ -39,10 +42,10 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
             BackupBenchmark benchmark = new BackupBenchmark(
                     new BackupBenchmarkCluster.Setup(options.directory(), backupDirectory, options.basePort()),
                     options.megabytesPerSecondOr(50),
-                    options.roundsOr(part == Part.LATENCY ? 4 : 2),
+                    options.roundsOr(part == Part.LATENCY ? 40 : 2),
                     options.scale());
             switch (part) {
-                case LATENCY -> benchmark.latency();
+                case LATENCY -> benchmark.latency(replicas);
                 case MEMORY -> benchmark.memory();
                 case REPLAY -> benchmark.replay();
                 case PROMOTION -> benchmark.promotion();

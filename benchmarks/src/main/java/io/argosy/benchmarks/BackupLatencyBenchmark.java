@@ -5,25 +5,32 @@ import static io.argosy.benchmarks.BackupBenchmark.summarize;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
  * Compares the latency of sends with and without the continuous backup.
  *
  * <p>Two clusters run side by side, one of them with the backup, and receive the load in turns of a few seconds. Other
- * load on the machine therefore affects both about equally. After half of the rounds, the backup moves to the other
+ * load on the machine therefore affects both about equally. The order within a round is random, so that periodic load
+ * does not always hit the same cluster. After half of the rounds, the backup moves to the other
  * cluster, which cancels any difference between the two clusters themselves.
  */
 final class BackupLatencyBenchmark {
 
     /** The number of turns with which each cluster warms up. */
-    private static final int WARM_UP_ROUNDS = 18;
+    private static final int WARM_UP_ROUNDS = 22;
 
     /** The unmeasured start of a turn, in which the log cache fills and the first uploads begin. */
     private static final double LEAD_IN_SECONDS = 0.7;
 
-    private static final double TURN_SECONDS = 3;
+    private static final double TURN_SECONDS = 2.3;
+
+    /** The number of bootstrap samples from which the confidence interval is taken. */
+    private static final int RESAMPLES = 1000;
 
     /** The rounds that are discarded after the backup was enabled or disabled, which makes the JVMs recompile code. */
     private static final int SETTLING_ROUNDS = 2;
@@ -46,6 +53,7 @@ final class BackupLatencyBenchmark {
     private final double megabytesPerSecond;
     private final double scale;
     private final List<Round> rounds = new ArrayList<>();
+    private final Random random = new Random(1);
 
     /** @param scale the factor by which durations are multiplied */
     BackupLatencyBenchmark(double megabytesPerSecond, double scale) {
@@ -53,9 +61,9 @@ final class BackupLatencyBenchmark {
         this.scale = scale;
     }
 
-    void run(BackupBenchmarkCluster.Setup setup, String logSize, int roundCount) throws Exception {
-        try (BackupBenchmarkCluster first = BackupBenchmarkCluster.start(setup, logSize);
-                BackupBenchmarkCluster second = BackupBenchmarkCluster.start(setup.second(), logSize)) {
+    void run(BackupBenchmarkCluster.Setup setup, String logSize, int replicas, int roundCount) throws Exception {
+        try (BackupBenchmarkCluster first = BackupBenchmarkCluster.start(setup, logSize, replicas);
+                BackupBenchmarkCluster second = BackupBenchmarkCluster.start(setup.second(), logSize, replicas)) {
             first.enableBackup();
             second.enableBackup();
             try (BackupBenchmarkLoad firstLoad = new BackupBenchmarkLoad(first);
@@ -89,7 +97,10 @@ final class BackupLatencyBenchmark {
     private void measure(Side with, Side without, int roundCount) throws Exception {
         warmUp(with, without, SETTLING_ROUNDS);
         for (int i = 0; i < roundCount; i++) {
-            Round round = new Round(turn(with), turn(without));
+            boolean backupFirst = random.nextBoolean();
+            Turn first = turn(backupFirst ? with : without);
+            Turn second = turn(backupFirst ? without : with);
+            Round round = backupFirst ? new Round(first, second) : new Round(second, first);
             rounds.add(round);
             print(
                     "round %2d: p99 %6.1f ms with backup, %6.1f ms without (%+4.0f %%); steal %2.0f %% and %2.0f %%",
@@ -111,7 +122,8 @@ final class BackupLatencyBenchmark {
         side.load.takeLatencies();
         DeadlineSleeper.seconds(TURN_SECONDS * scale);
         side.load.finish();
-        Histogram nanos = side.load.takeLatencies();
+        Histogram nanos = newHistogram();
+        nanos.add(side.load.takeLatencies());
         long messages = side.load.acknowledged() - before;
         IntervalMeasurements used = interval.end(messages, 0);
         // This call fails if the leader has changed or the backup has a gap.
@@ -124,15 +136,37 @@ final class BackupLatencyBenchmark {
                 used.stolen() / (used.seconds() * used.processors()));
     }
 
+    /** Returns a small histogram of nanoseconds with a fixed range, because only such histograms are added quickly. */
+    private static Histogram newHistogram() {
+        return new Histogram(1_000, TimeUnit.MINUTES.toNanos(10), 2);
+    }
+
     private void printSummary() {
         printSide("with backup", Round::with);
         printSide("without backup", Round::without);
         summarize("change of the p99 within a round, %", rounds, Round::p99ChangePercent);
-        double with = p99OfAllMillis(Round::with);
-        double without = p99OfAllMillis(Round::without);
         print(
                 "p99 of the sends of all rounds: %.1f ms with backup, %.1f ms without (%+.0f %%)",
-                with, without, 100 * (with / without - 1));
+                p99OfAllMillis(rounds, Round::with), p99OfAllMillis(rounds, Round::without), changePercent(rounds));
+        double[] changes = Stream.generate(this::resample)
+                .limit(RESAMPLES)
+                .mapToDouble(BackupLatencyBenchmark::changePercent)
+                .sorted()
+                .toArray();
+        print(
+                "90 %% confidence interval of that change: %+.0f %% to %+.0f %%",
+                changes[RESAMPLES / 20], changes[RESAMPLES - 1 - RESAMPLES / 20]);
+    }
+
+    /** Draws as many rounds as were measured, with replacement. */
+    private List<Round> resample() {
+        return random.ints(rounds.size(), 0, rounds.size())
+                .mapToObj(rounds::get)
+                .toList();
+    }
+
+    private static double changePercent(List<Round> rounds) {
+        return 100 * (p99OfAllMillis(rounds, Round::with) / p99OfAllMillis(rounds, Round::without) - 1);
     }
 
     private void printSide(String name, Function<Round, Turn> side) {
@@ -143,8 +177,8 @@ final class BackupLatencyBenchmark {
         summarize("steal time " + name + ", %", turns, turn -> 100 * turn.stealShare);
     }
 
-    private double p99OfAllMillis(Function<Round, Turn> side) {
-        Histogram nanos = new Histogram(3);
+    private static double p99OfAllMillis(List<Round> rounds, Function<Round, Turn> side) {
+        Histogram nanos = newHistogram();
         rounds.forEach(round -> nanos.add(side.apply(round).nanos));
         return nanos.getValueAtPercentile(99) / 1e6;
     }
