@@ -9,7 +9,8 @@ import io.argosy.raft.StateMachine;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -34,7 +35,7 @@ public final class SingleNodeRaft extends LoneRaft {
     private long lostUpTo;
     private boolean applying;
     private boolean cached = true;
-    private final Set<byte[]> readBuffers = new HashSet<>();
+    private final Set<Object> readBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
     private boolean leading = true;
     private boolean setRejectsWrites;
     private long term = 1;
@@ -263,7 +264,7 @@ public final class SingleNodeRaft extends LoneRaft {
                 return List.of(entry);
             }
             synchronized (SingleNodeRaft.this) {
-                if (room.hasArray()) {
+                if (room.hasArray() && room.arrayOffset() == 0) {
                     readBuffers.add(room.array());
                 }
             }
