@@ -10,7 +10,7 @@ Usage: scripts/bench-backup.sh [--parts PART,...] [--rate MB] [--rounds N] [--ti
                                [--backup-dir DIR] [--base-port PORT] [--replicas N] [--idle-poll]
 
 Measures an encrypted backup to a directory under a steady load, and prints every round and the medians. Each part takes
-up to nine minutes on two idle cores. The script needs 12 GB of free disk space, and deletes its data afterwards.
+up to nine minutes on two idle cores. The script needs 20 GB of free disk space, and deletes its data afterwards.
 
   --parts P,...      run only these parts (default: all)
                        latency    p99 of sends with and without the backup

@@ -13,7 +13,7 @@
 
   <properties>
     <shaded>io.argosy.shaded.test</shaded>
-    <!-- This choice makes the suites about equally long. -->
+    <!-- These tests run in the suite "processes", so that the suites take about equally long. -->
     <argosy.skip>${argosy.skip.processes}</argosy.skip>
   </properties>
 

@@ -11,6 +11,13 @@
   <name>Argosy :: archive</name>
   <description>The backup archive: object stores, stored formats, the journal, encryption and verification</description>
 
+  <dependencies>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+    </dependency>
+  </dependencies>
+
   <build>
     <plugins>
       <!-- The contract test of object stores and the sample archive, for the tests of other modules. -->

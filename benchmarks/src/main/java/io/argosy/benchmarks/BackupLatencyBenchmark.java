@@ -37,8 +37,11 @@ final class BackupLatencyBenchmark {
 
     private record Side(BackupBenchmarkCluster cluster, BackupBenchmarkLoad load) {}
 
-    /** @param stealShare the part of the machine's CPU time that its hypervisor withheld */
-    private record Turn(Histogram nanos, double leaderSecondsPerGigabyte, double stealShare) {
+    /**
+     * @param stealShare the part of the machine's CPU time that its hypervisor withheld
+     * @param lagSeconds the backup lag at the end of the turn, which shows whether the backup kept up
+     */
+    private record Turn(Histogram nanos, double leaderSecondsPerGigabyte, double stealShare, double lagSeconds) {
         double millisAt(double percentile) {
             return nanos.getValueAtPercentile(percentile) / 1e6;
         }
@@ -127,13 +130,14 @@ final class BackupLatencyBenchmark {
         long messages = side.load.acknowledged() - before;
         IntervalMeasurements used = interval.end(messages, 0);
         // This call fails if the leader has changed or the backup has a gap.
-        side.cluster.leaderMetrics();
+        double lagSeconds = side.cluster.leaderMetric("argosy_backup_lag_seconds");
         return new Turn(
                 nanos,
                 used.servers().getOrDefault(servers.leaderName(), 0.0)
                         * 1e9
                         / (messages * BackupBenchmarkLoad.BODY_BYTES),
-                used.stolen() / (used.seconds() * used.processors()));
+                used.stolen() / (used.seconds() * used.processors()),
+                lagSeconds);
     }
 
     /** Returns a small histogram of nanoseconds with a fixed range, because only such histograms are added quickly. */
@@ -144,6 +148,7 @@ final class BackupLatencyBenchmark {
     private void printSummary() {
         printSide("with backup", Round::with);
         printSide("without backup", Round::without);
+        summarize("backup lag at the end of a turn, s", rounds, round -> round.with.lagSeconds);
         summarize("change of the p99 within a round, %", rounds, Round::p99ChangePercent);
         print(
                 "p99 of the sends of all rounds: %.1f ms with backup, %.1f ms without (%+.0f %%)",

@@ -154,7 +154,7 @@ public interface RaftNode extends AutoCloseable {
          *
          * @param indexes ascending log indexes, of which the elements in [from, to) are read
          * @param room the buffer to read into. The returned payloads are views of it and are valid until it is reused.
-         *     Afterwards, its position is behind the bytes that were used
+         *     Afterwards, its position is after the bytes that were used
          * @return as many of the first requested entries as fit into the buffer, and at least one; an entry larger than
          *     the buffer gets its own
          * @throws CorruptEntryException if the first entry is corrupt on this disk

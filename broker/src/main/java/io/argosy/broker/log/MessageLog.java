@@ -77,7 +77,8 @@ public final class MessageLog {
      * Reads log entries that need not be consecutive, with few large disk reads. The calling thread waits for the disk.
      *
      * @param indexes the log indexes to read, in ascending order
-     * @param buffer the buffer to read into; the returned payloads are views of it and are valid until it is reused
+     * @param buffer the buffer to read into; the returned payloads are views of it and are valid until it is reused.
+     *     It is filled from its start, and its position ends after the bytes that were used
      * @return a prefix of the requested entries: at least one, and as many as fit into the buffer
      */
     public List<LogEntry> readScattered(long[] indexes, ByteBuffer buffer) {

@@ -7,15 +7,21 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes an object to a new file. A large object bypasses the page cache ({@code O_DIRECT}), because the broker does
  * not read it again, and it would displace the log there. If a direct write fails for any reason, the whole object is
- * written again through the page cache. Thread-safe.
+ * written again through the page cache. If that succeeds, so are all later objects. Thread-safe.
  */
 final class ObjectFileWriter {
+
+    private static final Logger log = LoggerFactory.getLogger(ObjectFileWriter.class);
 
     /** The size of one direct write, and of the smallest object that is written directly. */
     static final int DIRECT_BYTES = 1 << 20;
@@ -29,6 +35,8 @@ final class ObjectFileWriter {
     }
 
     private final DirectOpener opener;
+
+    private final AtomicBoolean directWorks = new AtomicBoolean(true);
 
     /** Holds as many buffers as there have been concurrent writes. */
     private final Queue<ByteBuffer> idleBuffers = new ConcurrentLinkedQueue<>();
@@ -52,41 +60,54 @@ final class ObjectFileWriter {
     /** Creates the file, writes the content and fsyncs it. */
     void create(Path file, ObjectContent content) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            if (content.sizeBytes() < DIRECT_BYTES || !tryWriteDirect(file, content)) {
+            if (content.sizeBytes() < DIRECT_BYTES || !directWorks.get()) {
                 LocalFiles.write(channel, content);
+            } else {
+                writeDirectOrBuffered(file, channel, content);
             }
-            // Remove the padding of the last direct write.
-            channel.truncate(content.sizeBytes());
             channel.force(true);
         }
     }
 
-    private boolean tryWriteDirect(Path file, ObjectContent content) {
-        ByteBuffer idle = idleBuffers.poll();
-        ByteBuffer buffer = idle != null
-                ? idle
-                : ByteBuffer.allocateDirect(DIRECT_BYTES + ALIGNMENT_BYTES)
+    private void writeDirectOrBuffered(Path file, FileChannel buffered, ObjectContent content) throws IOException {
+        try {
+            writeDirect(file, content);
+        } catch (IOException | OutOfMemoryError e) {
+            // A cause that is not specific to direct I/O, such as a full disk, also fails this write.
+            LocalFiles.write(buffered, content);
+            if (directWorks.getAndSet(false)) {
+                log.info(
+                        "the backup is written through the page cache, because direct I/O failed cause={}",
+                        e.toString());
+            }
+        }
+        // Remove the padding of the last direct write.
+        buffered.truncate(content.sizeBytes());
+    }
+
+    private void writeDirect(Path file, ObjectContent content) throws IOException {
+        ByteBuffer buffer = Optional.ofNullable(idleBuffers.poll())
+                .orElseGet(() -> ByteBuffer.allocateDirect(DIRECT_BYTES + ALIGNMENT_BYTES)
                         .alignedSlice(ALIGNMENT_BYTES)
-                        .slice(0, DIRECT_BYTES);
+                        .slice(0, DIRECT_BYTES));
         try (FileChannel direct = opener.open(file)) {
             InputStream stream = content.open();
             byte[] block = new byte[ALIGNMENT_BYTES];
+            long readBytes = 0;
             for (long position = 0; position < content.sizeBytes(); ) {
                 buffer.clear();
-                while (buffer.hasRemaining() && stream.readNBytes(block, 0, block.length) > 0) {
+                while (buffer.hasRemaining() && position + buffer.position() < content.sizeBytes()) {
+                    readBytes += stream.readNBytes(block, 0, block.length);
                     buffer.put(block);
                 }
-                if (!buffer.flip().hasRemaining()) {
-                    throw new IllegalStateException("an object is shorter than its stated size");
-                }
-                while (buffer.hasRemaining()) {
+                for (buffer.flip(); buffer.hasRemaining(); ) {
                     position += direct.write(buffer, position);
                 }
             }
-            return true;
-        } catch (IOException e) {
-            // A cause that is not specific to direct I/O, such as a full disk, also fails the buffered write.
-            return false;
+            if (readBytes != content.sizeBytes()) {
+                throw new IllegalStateException(
+                        "an object has " + readBytes + " bytes instead of " + content.sizeBytes());
+            }
         } finally {
             idleBuffers.add(buffer);
         }

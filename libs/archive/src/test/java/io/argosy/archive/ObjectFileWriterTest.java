@@ -3,6 +3,7 @@ package io.argosy.archive;
 import static io.argosy.archive.ObjectFileWriter.ALIGNMENT_BYTES;
 import static io.argosy.archive.ObjectFileWriter.DIRECT_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -45,13 +46,28 @@ final class ObjectFileWriterTest {
     }
 
     @Test
-    void failedDirectWriteIsReplacedCompletely() throws IOException {
+    void failedDirectWriteIsReplacedCompletelyAndNotTriedAgain() throws IOException {
+        List<Path> opened = new ArrayList<>();
         ObjectFileWriter writer = new ObjectFileWriter(file -> {
+            opened.add(file);
             Files.write(file, new byte[3 * DIRECT_BYTES]);
             throw new IOException("Invalid argument");
         });
 
         assertWritten(writer, 2 * DIRECT_BYTES + 1);
+        assertWritten(writer, DIRECT_BYTES);
+
+        assertThat(opened).hasSize(1);
+    }
+
+    @Test
+    void paddingDoesNotHideContentThatEndsEarly() {
+        ObjectFileWriter writer = new ObjectFileWriter(file -> FileChannel.open(file, StandardOpenOption.WRITE));
+        ObjectContent content = new ObjectContent(
+                DIRECT_BYTES + 2, ObjectContent.of(new byte[DIRECT_BYTES + 1]).streams());
+
+        assertThatThrownBy(() -> writer.create(directory.resolve("short"), content))
+                .hasMessage("an object has 1048577 bytes instead of 1048578");
     }
 
     /** Returns how often the writer has read the content. */

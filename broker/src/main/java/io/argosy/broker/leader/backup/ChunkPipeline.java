@@ -38,8 +38,8 @@ final class ChunkPipeline {
     private static final long CHUNK_BYTES = 8 << 20;
 
     /**
-     * The time for which uploaded chunks are collected after a commit, unless many are waiting. A commit costs three requests to the store and
-     * a Raft entry, regardless of the number of chunks.
+     * The minimum time between commits, unless half of {@link #UNCOMMITTED_MAX} chunks are waiting. A commit costs three
+     * requests to the store and a Raft entry, regardless of the number of chunks.
      */
     private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(1);
 
