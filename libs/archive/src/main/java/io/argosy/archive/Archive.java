@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -262,15 +263,19 @@ public final class Archive {
      * @param readContents whether to also download every object and check its hash
      */
     public VerificationReport verify(boolean readContents, VerificationProgress progress) throws IOException {
-        return new ArchiveVerifier(readContents, progress).verify(journals());
+        return new ArchiveVerifier(readContents, Optional.empty(), progress).verify(journals());
     }
 
     /**
-     * Like {@link #verify(boolean, VerificationProgress)}, but checks only one timeline (log history), including the
-     * objects that it shares with earlier timelines.
+     * Checks the timeline (log history) that a writer continues, including the objects that it shares with earlier
+     * timelines. Like {@link #verify(boolean, VerificationProgress)} without {@code readContents}, but also downloads
+     * the pieces of the newest checkpoint, because later checkpoints reuse them and would inherit their damage.
+     *
+     * @param suspect selects further checkpoint pieces to download, by key
      */
-    public VerificationReport verify(UUID id, boolean readContents, VerificationProgress progress) throws IOException {
-        return new ArchiveVerifier(readContents, progress).verify(List.of(journal(id)));
+    public VerificationReport verifyForWriter(UUID id, Predicate<String> suspect, VerificationProgress progress)
+            throws IOException {
+        return new ArchiveVerifier(false, Optional.of(suspect), progress).verify(List.of(journal(id)));
     }
 
     /**

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Checks the backup of one broker group for missing and damaged objects. It may run while the backup is being written,
@@ -19,6 +20,10 @@ import java.util.Set;
 final class ArchiveVerifier {
 
     private final boolean readContents;
+
+    /** If present, the pieces of the newest checkpoint and the pieces with these keys are always downloaded. */
+    private final Optional<Predicate<String>> suspectPieces;
+
     private final VerificationProgress progress;
 
     /** The problems found, by object key. An object that several timelines share is thus reported only once. */
@@ -26,8 +31,9 @@ final class ArchiveVerifier {
 
     private long unlistedProblems;
 
-    ArchiveVerifier(boolean readContents, VerificationProgress progress) {
+    ArchiveVerifier(boolean readContents, Optional<Predicate<String>> suspectPieces, VerificationProgress progress) {
         this.readContents = readContents;
+        this.suspectPieces = suspectPieces;
         this.progress = progress;
     }
 
@@ -99,9 +105,10 @@ final class ArchiveVerifier {
             for (JournalSection section : head.sections()) {
                 previous = checkSection(section, previous);
             }
+            Predicate<String> download = piecesToDownload();
             List<Checkpoint> intact = new ArrayList<>();
             for (Checkpoint checkpoint : head.checkpoints()) {
-                if (checkCheckpoint(checkpoint)) {
+                if (checkCheckpoint(checkpoint, download)) {
                     intact.add(checkpoint);
                 }
                 progress.checked(timeline.id(), ++doneSteps, totalSteps);
@@ -242,13 +249,29 @@ final class ArchiveVerifier {
             }
         }
 
-        private boolean checkCheckpoint(Checkpoint checkpoint) throws IOException {
+        /** Selects, by key, the checkpoint pieces whose hash is checked, and not only their size. */
+        private Predicate<String> piecesToDownload() throws IOException {
+            if (suspectPieces.isEmpty() || head.checkpoints().isEmpty()) {
+                return key -> readContents;
+            }
+            Checkpoint newest = head.checkpoints().get(head.checkpoints().size() - 1);
+            Set<String> reusable = new HashSet<>();
+            try {
+                CheckpointManifest.read(store, newest).pieces().forEach(piece -> reusable.add(piece.key()));
+            } catch (DamagedObjectException e) {
+                // The check of that checkpoint reads the manifest again, and reports the damage.
+                return suspectPieces.get();
+            }
+            return suspectPieces.get().or(reusable::contains);
+        }
+
+        private boolean checkCheckpoint(Checkpoint checkpoint, Predicate<String> download) throws IOException {
             List<DamagedObjectException> damaged = new ArrayList<>();
             objects++;
             try {
                 for (ObjectRef piece :
                         CheckpointManifest.read(store, checkpoint).pieces()) {
-                    checkPiece(piece).ifPresent(damaged::add);
+                    checkPiece(piece, download.test(piece.key())).ifPresent(damaged::add);
                 }
             } catch (DamagedObjectException e) {
                 damaged.add(e);
@@ -261,14 +284,14 @@ final class ArchiveVerifier {
             return damaged.isEmpty();
         }
 
-        private Optional<DamagedObjectException> checkPiece(ObjectRef piece) throws IOException {
+        private Optional<DamagedObjectException> checkPiece(ObjectRef piece, boolean download) throws IOException {
             Optional<DamagedObjectException> damage = checkedPieces.get(piece.key());
             if (damage != null) {
                 return damage;
             }
             objects++;
             try {
-                if (readContents) {
+                if (download) {
                     store.read(piece);
                 } else {
                     checkSize(piece, listedSize(piece.key()));

@@ -82,6 +82,10 @@ final class Journal {
         return numbers;
     }
 
+    boolean has(long number) throws IOException {
+        return store.exists(layout.record(number));
+    }
+
     Optional<JournalRecord> find(long number) throws IOException {
         String key = layout.record(number);
         Optional<ByteBuffer> content = store.find(key);

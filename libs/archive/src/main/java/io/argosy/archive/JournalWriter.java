@@ -10,7 +10,8 @@ import java.util.OptionalLong;
 /**
  * Appends records to the journal of one backup timeline. The journal lists the objects that belong to the backup.
  * Several writers may exist at once, for example on a deposed and on a new leader. They compete for the next record
- * number, and the loser gets {@link CommitResult#CONFLICT}.
+ * number, and the loser gets {@link CommitResult#CONFLICT}. A commit throws {@link LostJournalException} if the store
+ * has lost the end of the journal.
  *
  * <p>Thread-safe. Uploads run in parallel, whereas commits hold this object's lock, because each record depends on the
  * preceding one. {@link #head()} never waits.
@@ -207,6 +208,22 @@ public final class JournalWriter {
         return Expiry.deleteGarbage(journal, head(), objectsMax);
     }
 
+    /**
+     * Returns the key of the oldest unexpired journal record if the store has lost it, but still has the newest record.
+     * The loss of the newest record fails the next commit instead. Takes one small request if nothing is lost.
+     */
+    public Optional<String> findLostStart() throws IOException {
+        JournalHead head = head();
+        long first = head.catalog().retained().firstRecord();
+        if (journal.has(first) || !journal.has(head.number())) {
+            return Optional.empty();
+        }
+        // The record may have expired in the meantime. An expiry is committed before its objects are deleted.
+        return journal.readHead(Optional.of(head))
+                .filter(newest -> newest.catalog().retained().firstRecord() == first)
+                .map(newest -> layout.record(first));
+    }
+
     synchronized CommitResult commitSeal(Seal seal) throws IOException {
         return commit(seal.timeMillis(), head -> append(head, head.catalog().withSeal(seal), seal.timeMillis()));
     }
@@ -233,6 +250,14 @@ public final class JournalWriter {
 
     private CommitResult append(JournalHead head, JournalRecord record) throws IOException {
         headCheckedMillis = OptionalLong.empty();
+        // An emptied store would accept the new record, although nothing could be restored from it. The preceding
+        // record may also be gone because another writer has continued the journal and expired that record.
+        if (!journal.has(head.number())) {
+            if (refresh().number() == head.number()) {
+                throw new LostJournalException(layout.record(head.number()));
+            }
+            return conflictOrSealed();
+        }
         boolean created = journal.create(record);
         if (created) {
             if (markedNumber == head.number()) {

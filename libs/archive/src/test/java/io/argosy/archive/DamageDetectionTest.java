@@ -126,6 +126,25 @@ class DamageDetectionTest {
     }
 
     @Test
+    void unknownDirectoryInATimelineIsIgnored() throws IOException {
+        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch);
+        String foreign = new TimelineLayout("g1/", SampleArchive.TIMELINE).prefix("pack", 1) + "0a";
+        store.overwrite(foreign, new byte[] {1, 2, 3});
+
+        sample.append(10)
+                .checkpoint(10, 1)
+                .append(20)
+                .append(30)
+                .checkpoint(30, 25)
+                .expire(30);
+
+        assertThat(sample.archive.verify(true, VerificationProgress.NONE).problems())
+                .isEmpty();
+        restore(sample.timeline(), timeOf(30));
+        assertThat(bytesOf(foreign)).containsExactly(1, 2, 3);
+    }
+
+    @Test
     void timelineOpensAtAnEarlierRecordOnceTheDamagedEndAndItsMarkerAreRemoved() throws IOException {
         SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch);
         sample.append(10).checkpoint(5, 1).append(20).append(30);

@@ -92,6 +92,35 @@ class JournalWriterTest {
     }
 
     @Test
+    void recordsThatAnotherWriterHasExpiredAreNotLost() throws IOException {
+        JournalWriter deposed = secondWriter();
+        commit(deposed, "a", 2, timeOf(2));
+        sample.writer.refresh();
+        sample.append(10)
+                .checkpoint(5, 1)
+                .append(50)
+                .append(100)
+                .checkpoint(100, 90)
+                .expire(100);
+
+        assertThat(deposed.findLostStart()).isEmpty();
+        assertThat(commit(deposed, "a", 4, timeOf(3))).isEqualTo(CommitResult.CONFLICT);
+    }
+
+    @Test
+    void recordThatExpiresDuringTheCheckIsNotLost() throws IOException {
+        sample.append(10).checkpoint(5, 1).append(50).append(100).checkpoint(100, 90);
+        JournalWriter checking = secondWriter();
+
+        sample.expire(100);
+
+        assertThat(numbers("/journal/"))
+                .doesNotContain(1L)
+                .contains(checking.head().number());
+        assertThat(checking.findLostStart()).isEmpty();
+    }
+
+    @Test
     void checkpointIsRejectedUnlessItIsRestorableAndTheNewest() throws IOException {
         sample.append(10).gap(20).append(30).checkpoint(25, 21);
 

@@ -9,6 +9,7 @@ import io.argosy.archive.ExpiredTimelineException;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.JournalWriter;
 import io.argosy.archive.LogPosition;
+import io.argosy.archive.LostJournalException;
 import io.argosy.archive.Seal;
 import io.argosy.archive.TimelineOwner;
 import io.argosy.broker.state.backup.BackupState;
@@ -43,7 +44,8 @@ final class ArchiveSession {
         CHECKING,
         ARCHIVING,
         SEALED,
-        DIVERGED
+        DIVERGED,
+        LOST
     }
 
     /**
@@ -119,6 +121,7 @@ final class ArchiveSession {
             case ARCHIVING -> archive(open.orElseThrow(), chunks.orElseThrow());
             case SEALED -> reporter.orElseThrow().advance(progress, true);
             case DIVERGED -> open.ifPresentOrElse(parts -> lookForSeal(parts.writer), this::lookForJournal);
+            case LOST -> {}
         }
         status = currentStatus();
     }
@@ -126,6 +129,11 @@ final class ArchiveSession {
     void close() {
         context.close();
         open.ifPresent(parts -> parts.checkpoints.abandon());
+    }
+
+    /** Returns whether the store has lost the journal that this session wrote. A new session must then replace it. */
+    boolean hasLostJournal() {
+        return phase == Phase.LOST;
     }
 
     private void openJournal() {
@@ -333,6 +341,7 @@ final class ArchiveSession {
         if (parts.checkpoints.isIdle()) {
             parts.maintenance.advance(progress, this::verified);
         }
+        parts.maintenance.checkJournalStart(progress, this::verified);
         if (journal.isReady()) {
             writeJournal(parts, pipeline, urgent);
         }
@@ -410,27 +419,31 @@ final class ArchiveSession {
         JournalWriter writer = open.orElseThrow().writer;
         long number = progress.recordNumber();
         journalNanos = context.nanos();
-        journal.run(
+        journal.<Runnable>run(
                 what,
                 () -> {
                     try {
                         // If an earlier, failed request has loaded journal records that this session has not checked
                         // yet, report a conflict instead of running the request.
-                        return Optional.of(writer.head().number() == number ? request.call() : CommitResult.CONFLICT);
+                        CommitResult result = writer.head().number() == number ? request.call() : CommitResult.CONFLICT;
+                        return () -> committed(writer, result, done);
                     } catch (ExpiredTimelineException e) {
-                        return Optional.<CommitResult>empty();
+                        return this::sealed;
+                    } catch (LostJournalException e) {
+                        log.warn("backup: {} Opening the journal again", e.getMessage());
+                        return () -> phase = Phase.LOST;
                     }
                 },
-                result -> {
-                    if (result.isEmpty()) {
-                        sealed();
-                    } else if (result.get() == CommitResult.CONFLICT || result.get() == CommitResult.SEALED) {
-                        phase = Phase.CHECKING;
-                    } else {
-                        accept(writer.head());
-                        done.run();
-                    }
-                });
+                Runnable::run);
+    }
+
+    private void committed(JournalWriter writer, CommitResult result, Runnable done) {
+        if (result == CommitResult.CONFLICT || result == CommitResult.SEALED) {
+            phase = Phase.CHECKING;
+        } else {
+            accept(writer.head());
+            done.run();
+        }
     }
 
     private void verified(String damage) {

@@ -180,7 +180,8 @@ public final class Archiver implements AutoCloseable {
     private void replaceSessionIfOutdated() {
         Observed now = observed;
         Optional<SessionKey> wanted = wanted(now);
-        if (!wanted.equals(running.map(Running::key))) {
+        if (!wanted.equals(
+                running.filter(current -> !current.session.hasLostJournal()).map(Running::key))) {
             endSession();
             running = wanted.map(key -> new Running(
                     key,

@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Deletes expired objects from the backup after each checkpoint (an uploaded state snapshot), and verifies the backup
- * once a day.
+ * once a day. Once a minute, it also checks that the oldest journal record still exists, because a deletion of the whole
+ * backup can miss the newest records.
  *
  * <p>A failed deletion is not retried until after the next checkpoint. No checkpoint is taken during a deletion, so
  * immediate retries would block checkpoints forever if the object store forbids deletions. A verification can take
@@ -36,6 +37,7 @@ final class BackupMaintenance {
     private static final Duration VERIFY_AGAIN_INTERVAL = Duration.ofHours(1);
 
     private static final Duration VERIFY_RETRY = Duration.ofMinutes(1);
+    private static final Duration START_CHECK_INTERVAL = Duration.ofMinutes(1);
     private static final int DELETIONS_PER_TASK = 1_000;
     private static final int DAMAGE_CHARS_MAX = 1_000;
 
@@ -44,7 +46,9 @@ final class BackupMaintenance {
     private final JournalWriter writer;
     private final TaskSlot expiry;
     private final TaskSlot verification;
+    private final TaskSlot startCheck;
 
+    private long startCheckedNanos;
     private boolean expiryRequested;
 
     /**
@@ -61,6 +65,8 @@ final class BackupMaintenance {
         this.writer = writer;
         this.expiry = new TaskSlot(context);
         this.verification = new TaskSlot(context);
+        this.startCheck = new TaskSlot(context);
+        this.startCheckedNanos = context.nanos();
     }
 
     void requestExpiry() {
@@ -87,13 +93,32 @@ final class BackupMaintenance {
                             context.millis() - context.state().window().toMillis()));
         } else if (isVerificationDue(progress)) {
             verifyStartedNanos = Optional.of(context.nanos());
-            verification.run("verify the backup", this::verify, damage -> {
-                if (!damage.isEmpty()) {
-                    log.error("the backup is damaged; run 'argosy backup verify' for details: {}", damage);
-                }
-                verified.accept(damage);
-            });
+            verification.run("verify the backup", () -> verify(progress.damage()), damage -> report(damage, verified));
         }
+    }
+
+    /**
+     * Starts the check for the oldest journal record, if it is due.
+     *
+     * @param damaged receives the problem if the record is missing
+     */
+    void checkJournalStart(BackupProgress progress, Consumer<String> damaged) {
+        if (progress.damage().isEmpty()
+                && startCheck.isReady()
+                && context.hasPassed(startCheckedNanos, START_CHECK_INTERVAL)) {
+            startCheckedNanos = context.nanos();
+            startCheck.run(
+                    "read the oldest journal record",
+                    writer::findLostStart,
+                    lost -> lost.ifPresent(key -> report(key + " is missing", damaged)));
+        }
+    }
+
+    private static void report(String damage, Consumer<String> verified) {
+        if (!damage.isEmpty()) {
+            log.error("the backup is damaged; run 'argosy backup verify' for details: {}", damage);
+        }
+        verified.accept(damage);
     }
 
     private boolean isVerificationDue(BackupProgress progress) {
@@ -105,15 +130,21 @@ final class BackupMaintenance {
                         || context.hasPassed(verifyStartedNanos.orElseThrow(), VERIFY_RETRY));
     }
 
-    /** Verifies the backup, and returns the first problem or an empty string. Runs on the I/O executor. */
-    private String verify() throws IOException {
+    /**
+     * Verifies the backup, and returns the first problem or an empty string. Runs on the I/O executor.
+     *
+     * @param knownDamage the previous result. If it names a checkpoint piece, that piece is downloaded again, so that
+     *     the damage stays reported while older checkpoints need the piece.
+     */
+    private String verify(String knownDamage) throws IOException {
         VerificationProgress untilClosed = (timeline, done, total) -> {
             if (context.isClosed()) {
                 throw new CancellationException("the backup session has ended");
             }
         };
-        List<VerificationReport.Problem> problems =
-                archive.verify(writer.head().timeline(), false, untilClosed).problems();
+        List<VerificationReport.Problem> problems = archive.verifyForWriter(
+                        writer.head().timeline(), knownDamage::contains, untilClosed)
+                .problems();
         if (problems.isEmpty()) {
             return "";
         }

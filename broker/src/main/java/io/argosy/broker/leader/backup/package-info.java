@@ -13,7 +13,9 @@
  * OPENING    read the journal, or write its first record   CHECKING; SEALED; DIVERGED if records are missing
  * CHECKING   confirm leadership, then compare the last     ARCHIVING; DIVERGED if they differ
  *            archived entry with the local log
- * ARCHIVING  upload, commit, expire, verify, poll          CHECKING after a record of another writer; SEALED
+ * ARCHIVING  upload, commit, expire, verify, poll          CHECKING after a record of another writer; SEALED;
+ *                                                          LOST if the newest record has disappeared
+ * LOST       none                                          (a new session, which opens the journal again)
  * SEALED     replicate the fence                           (the session ends)
  * DIVERGED   poll for a seal, or for a missing journal;    SEALED; CHECKING if the journal appears; (a new
  *            clients are still served                      session, after a reset)

@@ -16,6 +16,7 @@ import io.argosy.archive.JournalHead;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
+import io.argosy.archive.VerificationProgress;
 import io.argosy.broker.state.command.ConfigureBackup.Action;
 import io.argosy.broker.state.command.TrimLog;
 import io.argosy.proto.v1.BackupInfo.State;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -339,11 +341,7 @@ final class ArchiverTest {
     @Test
     void backupContinuesOnceItsDirectoryIsMounted() throws IOException {
         ArchivingReplica before = archiving();
-        Map<String, byte[]> unmounted = new HashMap<>();
-        for (String key : store.keys()) {
-            unmounted.put(key, store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow());
-            store.delete(key);
-        }
+        Map<String, byte[]> unmounted = emptyStore();
         ArchivingReplica replica = start(before.raft.entries(), 0);
         write(replica);
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
@@ -353,9 +351,83 @@ final class ArchiverTest {
         unmounted.forEach(store::overwrite);
         replica.run(SETTLE.multipliedBy(2));
 
-        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
         assertThat(replica.status().getProblem()).isEmpty();
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
         assertThat(timelineOf(before).head().isRestorable(index)).isTrue();
+    }
+
+    /** Deletes all objects, and returns them. */
+    private Map<String, byte[]> emptyStore() throws IOException {
+        Map<String, byte[]> objects = new HashMap<>();
+        for (String key : store.keys()) {
+            objects.put(key, store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow());
+            store.delete(key);
+        }
+        return objects;
+    }
+
+    @Test
+    void directoryThatIsUnmountedUnderAWritingLeaderIsReportedUntilItIsMountedAgain() throws IOException {
+        ArchivingReplica replica = archiving();
+        long archivedIndex = replica.status().getArchivedIndex();
+        Map<String, byte[]> unmounted = emptyStore();
+
+        write(replica);
+        assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
+        assertThat(replica.status().getProblem()).contains("the store has no journal");
+        assertThat(replica.status().getArchivedIndex()).isLessThanOrEqualTo(archivedIndex);
+
+        long index = replica.raft.status().appliedIndex();
+        emptyStore();
+        unmounted.forEach(store::overwrite);
+        replica.run(SETTLE.multipliedBy(2));
+
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
+        assertThat(timelineOf(replica).head().isRestorable(index)).isTrue();
+        assertThat(archive.verify(true, VerificationProgress.NONE).problems()).isEmpty();
+    }
+
+    @Test
+    void storeThatIsEmptiedUnderAnIdleLeaderIsReportedUntilTheBackupIsReset() throws IOException {
+        ArchivingReplica replica = archiving();
+        emptyStore();
+
+        replica.run(ofMinutes(1).plus(SETTLE));
+        assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
+        assertThat(replica.status().getDamage()).isEmpty();
+
+        replica.configure(Action.RESET, Duration.ZERO);
+        replica.run(SETTLE);
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
+    }
+
+    @Test
+    void deletionThatMissesTheNewestRecordsIsReportedAsDamageWithinAMinute() throws IOException {
+        ArchivingReplica replica = archiving();
+        List<String> listed = store.keys();
+        write(replica);
+        for (String key : listed) {
+            store.delete(key);
+        }
+
+        replica.run(ofMinutes(1));
+
+        assertThat(replica.status().getDamage()).containsPattern("/journal/0+1 is missing");
+    }
+
+    @Test
+    void expiredJournalRecordsAreNoDamage() {
+        ArchivingReplica replica = archiving();
+        for (int day = 0; day < 5; day++) {
+            replica.commit(new TrimLog(replica.millis(), replica.status().getArchivedIndex()));
+            replica.skip(ofDays(1));
+            write(replica);
+            replica.run(ofMinutes(2));
+            assertThat(replica.status().getDamage()).isEmpty();
+        }
+
+        assertThat(store.keys()).noneMatch(key -> key.matches(".*/journal/0+1"));
+        assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
     }
 
     @Test
@@ -475,10 +547,43 @@ final class ArchiverTest {
                 .isGreaterThan(replica.millis() - ofMinutes(1).toMillis());
     }
 
+    @Test
+    void alteredCheckpointPieceIsNoLongerReusedAndIsReportedUntilItExpires() throws IOException {
+        ArchivingReplica replica = start(List.of(), 0);
+        replica.constantSnapshots = true;
+        enable(replica);
+        String piece = store.keys().stream()
+                .filter(key -> key.contains("/state/"))
+                .findFirst()
+                .orElseThrow();
+        byte[] bytes = store.get(piece, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow();
+        bytes[bytes.length - 1] ^= 1;
+        store.overwrite(piece, bytes);
+
+        replica.skip(ofDays(1));
+        write(replica);
+        assertThat(replica.status().getDamage()).contains(piece);
+
+        replica.skip(ofHours(2));
+        write(replica);
+        var verified = archive.verify(true, VerificationProgress.NONE);
+        assertThat(verified.timelines().get(0).periods()).hasSize(1);
+        assertThat(replica.status().getVerifiedMillis()).isGreaterThan(replica.millis() - 2 * SETTLE.toMillis());
+        assertThat(replica.status().getDamage()).contains(piece);
+
+        replica.skip(ofDays(3));
+        write(replica);
+        assertThat(replica.status().getDamage()).isEmpty();
+    }
+
     /** Runs the daily verification, and an action while the verification waits for the first journal record. */
     private void duringVerification(ArchivingReplica replica, Runnable action) {
+        // Only a verification downloads a head marker.
+        AtomicBoolean verifying = new AtomicBoolean();
         store.setFaults((operation, key) -> {
-            if (operation == Operation.GET && key.matches(".*/journal/0+1")) {
+            if (operation == Operation.GET && key.contains("/head/")) {
+                verifying.set(true);
+            } else if (verifying.get() && operation == Operation.GET && key.matches(".*/journal/0+1")) {
                 store.setFaults(FaultPolicy.NONE);
                 action.run();
             }

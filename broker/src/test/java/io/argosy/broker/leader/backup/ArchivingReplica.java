@@ -45,6 +45,9 @@ final class ArchivingReplica implements ScheduledTaskThread {
 
     boolean clockChecked = true;
 
+    /** Whether all snapshots have the same content, so that checkpoints share their only piece. */
+    boolean constantSnapshots;
+
     /** How often an upload has paused. */
     int pauses;
 
@@ -65,7 +68,9 @@ final class ArchivingReplica implements ScheduledTaskThread {
                 () -> new Archive(store, ArchiveKeys.NONE, "g1"),
                 target -> {
                     long index = raft.status().appliedIndex();
-                    Files.writeString(Files.createDirectory(target).resolve("state"), "state at " + index);
+                    Files.writeString(
+                            Files.createDirectory(target).resolve("state"),
+                            constantSnapshots ? "state" : "state at " + index);
                     return index;
                 },
                 directory,
