@@ -5,14 +5,18 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.ObjectStore;
+import io.argosy.archive.VerificationProgress;
 import io.argosy.archive.VerificationReport;
 import io.argosy.cli.output.OfflineCommand;
 import io.argosy.cli.output.ProgressLine;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -89,15 +93,23 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
     private VerificationReport verify(Archive archive, String group) throws IOException {
         try (ProgressLine progress =
                 new ProgressLine("journal records and checkpoints of " + group, common.progress())) {
+            // Without a terminal there is no live progress line.
+            VerificationProgress notes = common.progress().isEmpty()
+                    ? progressNotes(group, progress::elapsed, common::note)
+                    : VerificationProgress.NONE;
             return archive.verify(read, (timeline, done, total) -> {
                 progress.add(1);
-                // Without a terminal there is no live progress line. Print a note every 10 % of a long verification.
-                if (common.progress().isEmpty()
-                        && progress.elapsed().toSeconds() >= 5
-                        && 10 * done / total > 10 * (done - 1) / total) {
-                    common.note(group + ": checked " + 100 * done / total + " % of the timeline " + timeline);
-                }
+                notes.checked(timeline, done, total);
             });
         }
+    }
+
+    /** Prints a note for every 10 % of a verification, once it has run for five seconds. */
+    static VerificationProgress progressNotes(String group, Supplier<Duration> elapsed, Consumer<String> note) {
+        return (timeline, done, total) -> {
+            if (elapsed.get().toSeconds() >= 5 && 10 * done / total > 10 * (done - 1) / total) {
+                note.accept(group + ": checked " + 100 * done / total + " % of the timeline " + timeline);
+            }
+        };
     }
 }

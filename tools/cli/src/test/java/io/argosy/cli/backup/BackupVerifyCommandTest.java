@@ -3,6 +3,7 @@ package io.argosy.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
 import io.argosy.archive.DirectoryStore;
 import io.argosy.archive.SampleArchive;
@@ -11,6 +12,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +39,28 @@ class BackupVerifyCommandTest {
                 .containsOnlyOnce("g1: the backup has a gap from 2026-12-25T14:00:30Z to 2026-12-25T14:00:40Z")
                 .contains("g2: no damage found in 4 objects; add --read");
         assertThat(verify("--broker-group", "g2").out()).doesNotContain("g1");
+    }
+
+    @Test
+    void verificationPrintsEveryTenthOfItsProgressAfterFiveSeconds() throws IOException {
+        SampleArchive sample = sample("g1", ArchiveKeys.NONE);
+        for (int record = 2; record <= 20; record++) {
+            sample.append(record);
+        }
+        AtomicLong seconds = new AtomicLong();
+        List<String> notes = new ArrayList<>();
+
+        // Each of the 20 journal records takes a second.
+        new Archive(new DirectoryStore(store()), ArchiveKeys.NONE, "g1")
+                .verify(
+                        false,
+                        BackupVerifyCommand.progressNotes(
+                                "g1", () -> Duration.ofSeconds(seconds.incrementAndGet()), notes::add));
+
+        assertThat(notes)
+                .containsExactlyElementsOf(Stream.of(30, 40, 50, 60, 70, 80, 90, 100)
+                        .map(percent -> "g1: checked " + percent + " % of the timeline " + SampleArchive.TIMELINE)
+                        .toList());
     }
 
     @Test

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.cli.groups.RemotingSocket;
+import io.argosy.cli.groups.RemotingSocket.Response;
 import io.argosy.client.ArgosyClient;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -27,10 +31,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Moves broker groups to a standby site while RocketMQ's gRPC client uses them. */
+/** Moves broker groups to a standby site while RocketMQ clients use them. */
 @Timeout(300)
 @EnabledIfSystemProperty(named = "argosy.long", matches = "true", disabledReason = "slow: -Dargosy.long=true")
 class RocketMqHandOverTest {
+
+    private static final int REMOTING_SEND = 10;
+    private static final int REMOTING_PULL = 11;
+    private static final int REMOTING_COMMIT = 15;
+    private static final int REMOTING_NO_PERMISSION = 16;
 
     private final ClientServiceProvider provider = ClientServiceProvider.loadService();
 
@@ -100,6 +109,58 @@ class RocketMqHandOverTest {
                 await().until(() -> receive(consumer, received).contains("uploaded"));
             }
         }
+    }
+
+    @Test
+    void aFencedBrokerGroupRejectsARemotingClientOnItsOpenConnection() throws Exception {
+        try (Site primary = new Site(root, "primary", 1);
+                Site standby = new Site(root, "standby", 1)) {
+            primary.create().succeed("topic", "create", "orders", "--queues", "1");
+            try (RemotingSocket client = new RemotingSocket(
+                    primary.config(primary.leader()).listen().client().toString())) {
+                awaitAccepted(client);
+
+                primary.succeed("backup", "hand-over", "--yes");
+                assertRejected(client, "handed over to another cluster");
+                primary.succeed("backup", "hand-over", "--cancel");
+                awaitAccepted(client);
+
+                standby.restoreAll(Optional.empty()).promote("--take-over");
+                await().untilAsserted(() ->
+                        assertThat(primary.backups().at("/0/state").asText()).isEqualTo("taken-over"));
+                assertRejected(client, "has taken over its backup");
+            }
+        }
+    }
+
+    private static void awaitAccepted(RemotingSocket client) {
+        await().untilAsserted(() -> assertThat(sendPullAndCommit(client))
+                .allSatisfy(response ->
+                        assertThat(response.code()).as(response.remark()).isZero()));
+    }
+
+    private static void assertRejected(RemotingSocket client, String reason) throws IOException {
+        assertThat(sendPullAndCommit(client)).allSatisfy(response -> {
+            assertThat(response.remark()).contains(reason);
+            assertThat(response.code()).isEqualTo(REMOTING_NO_PERMISSION);
+        });
+    }
+
+    private static List<Response> sendPullAndCommit(RemotingSocket client) throws IOException {
+        Map<String, String> fields = Map.of(
+                "topic", "orders",
+                "queueId", "0",
+                "consumerGroup", "billing",
+                "queueOffset", "0",
+                "commitOffset", "1",
+                // The flag says that the pull request carries its own subscription.
+                "sysFlag", "4",
+                "subscription", "*");
+        Map<String, String> send = Map.of("topic", "orders", "queueId", "0", "producerGroup", "shop");
+        return List.of(
+                client.request(REMOTING_SEND, send, "order"),
+                client.request(REMOTING_PULL, fields, ""),
+                client.request(REMOTING_COMMIT, fields, ""));
     }
 
     private ClientException sendUntilRejected(Producer producer, Set<String> sent) {

@@ -115,6 +115,58 @@ class S3BackupTest {
     }
 
     @Test
+    void aStandbyFollowsTheBucketTakesOverAndFencesThePrimary() throws Exception {
+        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+                Site primary = new Site(root, "primary", 1).useStore(encryptedStore(s3, URL));
+                Site standby = new Site(root, "standby", 1).useStore(encryptedStore(s3, URL))) {
+            Map<Place, String> expected = new HashMap<>();
+            try (ArgosyClient client = primary.create().client();
+                    Producer producer = client.producer().build()) {
+                expected.putAll(send(producer, "orders", "before-standby-", 10));
+                standby.restoreAll(Optional.empty()).awaitRestores("following");
+                expected.putAll(send(producer, "orders", "followed-", 10));
+                StandbyTest.awaitReplayedAfter(standby, betweenRequests());
+            }
+
+            standby.promote("--take-over");
+
+            await().untilAsserted(
+                            () -> assertThat(primary.backups().at("/0/state").asText()).isEqualTo("taken-over"));
+            try (ArgosyClient client = standby.client();
+                    Producer producer = client.producer().build()) {
+                expected.putAll(send(producer, "orders", "new-", 10));
+                assertThat(read(client, "orders")).hasSize(30).isEqualTo(expected);
+            }
+            standby.awaitArchived();
+            Run verified = verify(s3);
+            assertThat(verified.code()).as(verified.out()).isZero();
+            assertThat(verified.json().at("/items/0/timelines").findValuesAsText("sealed"))
+                    .containsExactly("true", "false");
+        }
+    }
+
+    @Test
+    void aHandOverPrintsItsProgressWhileTheStoreIsStalledAndCanBeRepeated() throws Exception {
+        try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
+                Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
+            site.create();
+            Run stalled;
+            signal(s3, "STOP");
+            try {
+                stalled = site.run("backup", "hand-over", "--yes", "--wait", "6s");
+            } finally {
+                signal(s3, "CONT");
+            }
+
+            assertThat(stalled.code()).as(stalled.out()).isOne();
+            assertThat(stalled.err())
+                    .containsPattern("(?m)^g1 has \\S+B left to upload")
+                    .contains("the hand-over is not complete after 6s");
+            assertThat(site.succeed("backup", "hand-over", "--yes").out()).contains("handed over g1");
+        }
+    }
+
+    @Test
     void aStandbyOfAMissingBucketNamesTheBucketOnceAndShowsNoLag() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, "s3://absent/prod"))) {

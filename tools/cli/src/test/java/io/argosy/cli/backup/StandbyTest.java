@@ -346,7 +346,7 @@ class StandbyTest {
         }
     }
 
-    private static void awaitReplayedAfter(Site standby, Instant time) {
+    static void awaitReplayedAfter(Site standby, Instant time) {
         await().untilAsserted(() -> assertThat(standby.awaitRestores("following"))
                 .allMatch(row -> Instant.parse(row.get("replayedTo").asText()).isAfter(time)));
     }
