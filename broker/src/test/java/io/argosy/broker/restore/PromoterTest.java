@@ -83,6 +83,7 @@ final class PromoterTest {
     private final Archive archive = new Archive(store.withFaults(FaultPolicy.NONE), ArchiveKeys.NONE, "g1");
     private JournalWriter primary;
     private Optional<BackupReplayer> started = Optional.empty();
+    private Optional<Instant> restoreTo = Optional.empty();
 
     @BeforeEach
     void writeBackup() throws IOException {
@@ -111,11 +112,15 @@ final class PromoterTest {
 
     /** Adds one entry to the primary's timeline. */
     private LogEntry append() {
+        return appendAt(MILLIS);
+    }
+
+    private LogEntry appendAt(long timeMillis) {
         ChunkBuilder chunk = new ChunkBuilder(primary.head().last());
-        Command command = new RecordAuditEvent(MILLIS, RecordAuditEvent.NEW, ByteBuffer.allocate(0));
+        Command command = new RecordAuditEvent(timeMillis, RecordAuditEvent.NEW, ByteBuffer.allocate(0));
         LogEntry entry = LogEntry.of(chunk.previous().index() + 1, 1, EntryType.COMMAND, command.encode());
         chunk.add(new ArchivedEntry(
-                entry.index(), entry.term(), entry.type().code(), MILLIS, entry.payloadCrc(), entry.payload()));
+                entry.index(), entry.term(), entry.type().code(), timeMillis, entry.payloadCrc(), entry.payload()));
         try {
             primary.commitChunks(List.of(primary.upload(chunk, 1)), MILLIS);
         } catch (IOException e) {
@@ -143,7 +148,7 @@ final class PromoterTest {
                 RaftConfig.ElectionTiming.DEFAULT,
                 RaftConfig.ReplicationLimits.DEFAULT,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
-        RestoreConfig config = new RestoreConfig("file:/backup", Optional.empty(), timeline);
+        RestoreConfig config = new RestoreConfig("file:/backup", restoreTo, timeline);
         ArchiveOpener opener = () -> new Archive(store, ArchiveKeys.NONE, "g1");
         FileSystemDisk disk = new FileSystemDisk();
         RestoreFile file = RestoreFile.open(disk, raft.dataFolder());
@@ -234,6 +239,17 @@ final class PromoterTest {
 
         assertThat(primary.head().last().index()).isGreaterThan(promotion.getEndIndex());
         assertThat(replayedIndex()).isEqualTo(promotion.getEndIndex());
+    }
+
+    @Test
+    void replayEndsAtTheLastEntryThatIsNotAfterTheRestoreTime() throws Exception {
+        LogEntry last = appendAt(MILLIS + 1_000);
+        appendAt(MILLIS + 1_001);
+        restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 1_000));
+
+        standby(Optional.empty());
+
+        assertThat(replayedIndex()).isEqualTo(last.index());
     }
 
     @Test

@@ -4,18 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.argosy.raft.mutants.SourceChange;
+import java.lang.annotation.Annotation;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each rule about attempts, dead letters and order, broken once: its test must notice. */
+/** Breaks each rule about attempts, dead letters, order and restores once, and checks that its test fails. */
 class AttemptMutantsTest {
 
     /** As the mutated ones are loaded, so that nothing else differs. */
@@ -172,7 +177,31 @@ class AttemptMutantsTest {
                         "leader/timer/DelayedMessageScheduler.java",
                         "scanStart = BEGINNING;\n            comparisonsLeft",
                         "comparisonsLeft",
-                        "leader.timer.DelayedMessagesTest.messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain"));
+                        "leader.timer.DelayedMessagesTest.messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain"),
+                new Mutant(
+                        "receipt handles from before a restore stay valid",
+                        "state/restore/RestoreApplier.java",
+                        "entry.term() << 32",
+                        "0",
+                        "state.restore.RestoreApplierTest.handlesOfAConsumerGroupThatWasCreatedAfterTheRestorePointAreInvalid"),
+                new Mutant(
+                        "tickets of the discarded history identify new messages after a restore",
+                        "state/restore/RestoreApplier.java",
+                        "tickets = tickets.with(new TicketNumbering.Skip(lastRestoredIndex, command.ticketShift()));",
+                        "",
+                        "state.restore.RestoreApplierTest.ticketsFromAfterEachRestorePointIdentifyNoMessage"),
+                new Mutant(
+                        "retention deletes restored messages at once",
+                        "state/restore/RestoreApplier.java",
+                        "entryTimeMillis + EXPIRY_SUSPENSION.toMillis()",
+                        "entryTimeMillis",
+                        "state.restore.RestoreApplierTest.restoredMessagesExpireOnlyADayAfterTheRestore"),
+                new Mutant(
+                        "a replay passes the restore time by one entry",
+                        "restore/BackupReplayer.java",
+                        "? plan.end().index() : Long.MAX_VALUE",
+                        "? plan.end().index() + 1 : Long.MAX_VALUE",
+                        "restore.PromoterTest.replayEndsAtTheLastEntryThatIsNotAfterTheRestoreTime"));
     }
 
     @ParameterizedTest
@@ -210,13 +239,14 @@ class AttemptMutantsTest {
         Constructor<?> constructor = type.getDeclaredConstructor();
         constructor.setAccessible(true);
         Object test = constructor.newInstance();
-        try {
-            for (Method before : type.getDeclaredMethods()) {
-                if (before.isAnnotationPresent(org.junit.jupiter.api.BeforeEach.class)) {
-                    before.setAccessible(true);
-                    before.invoke(test);
-                }
+        for (Field field : type.getDeclaredFields()) {
+            if (field.isAnnotationPresent(TempDir.class)) {
+                field.setAccessible(true);
+                field.set(test, Files.createDirectories(folder));
             }
+        }
+        try {
+            invokeAnnotated(test, BeforeEach.class);
             Method run = Stream.of(type.getDeclaredMethods())
                     .filter(each -> each.getName().equals(method))
                     .findFirst()
@@ -229,6 +259,17 @@ class AttemptMutantsTest {
                 return false;
             }
             throw failed;
+        } finally {
+            invokeAnnotated(test, AfterEach.class);
+        }
+    }
+
+    private static void invokeAnnotated(Object test, Class<? extends Annotation> annotation) throws Exception {
+        for (Method method : test.getClass().getDeclaredMethods()) {
+            if (method.isAnnotationPresent(annotation)) {
+                method.setAccessible(true);
+                method.invoke(test);
+            }
         }
     }
 }

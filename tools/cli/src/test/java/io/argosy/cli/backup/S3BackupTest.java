@@ -130,8 +130,8 @@ class S3BackupTest {
 
             standby.promote("--take-over");
 
-            await().untilAsserted(
-                            () -> assertThat(primary.backups().at("/0/state").asText()).isEqualTo("taken-over"));
+            await().untilAsserted(() ->
+                    assertThat(primary.backups().at("/0/state").asText()).isEqualTo("taken-over"));
             try (ArgosyClient client = standby.client();
                     Producer producer = client.producer().build()) {
                 expected.putAll(send(producer, "orders", "new-", 10));
