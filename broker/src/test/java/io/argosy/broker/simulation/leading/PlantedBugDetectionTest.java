@@ -99,7 +99,7 @@ class PlantedBugDetectionTest {
                         "leader/backup/ArchiveSession.java",
                         ">= handOverIndex.getAsLong()",
                         ">= 0",
-                        716_828),
+                        1_433_628),
                 new Fault(
                         Rule.BACKUP_HAND_OVER,
                         "commands pass the fence",
