@@ -38,7 +38,7 @@ final class ChunkPipeline {
     private static final long CHUNK_BYTES = 8 << 20;
 
     /**
-     * The minimum time between commits, unless half of {@link #UNCOMMITTED_MAX} chunks are waiting. A commit costs three
+     * The minimum time between commits, unless half of {@link #UNCOMMITTED_MAX} chunks are waiting. A commit costs four
      * requests to the store and a Raft entry, regardless of the number of chunks.
      */
     private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(1);

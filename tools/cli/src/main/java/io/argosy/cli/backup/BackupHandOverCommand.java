@@ -77,8 +77,8 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
                 "BackupHandedOver",
                 new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
                 "handed over " + rows.stream().map(Row::brokerGroup).collect(Collectors.joining(", "))
-                        + ": everything that was acknowledged is in the backup. On the standby cluster, run: argosy"
-                        + " backup promote --take-over --yes");
+                        + ": everything that was acknowledged is in the backup. Next, promote the standby or the"
+                        + " restored cluster: argosy backup promote --admin HOST:PORT --take-over --yes");
     }
 
     /**

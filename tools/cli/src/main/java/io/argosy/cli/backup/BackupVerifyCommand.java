@@ -4,6 +4,7 @@ import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.CommandFailure;
 import io.argosy.archive.Archive;
 import io.argosy.archive.ArchiveKeys;
+import io.argosy.archive.MissingKeyException;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.VerificationProgress;
 import io.argosy.archive.VerificationReport;
@@ -67,6 +68,8 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
                         : Optional.empty();
                 backups.add(new VerifiedBackup(group, read, report, replayed));
             }
+        } catch (MissingKeyException e) {
+            throw CommandFailure.failed(e.getMessage() + " Pass the cluster's backup key file with --key-file.");
         } catch (IOException e) {
             throw CommandFailure.failed(String.valueOf(e.getMessage()));
         }

@@ -115,7 +115,7 @@ class BackupVerifyCommandTest {
         assertThat(verify("--key-file", file.toString(), "--read").code()).isZero();
         Run withoutKey = verify();
         assertThat(withoutKey.code()).isEqualTo(1);
-        assertThat(withoutKey.err()).contains(ArchiveKeys.load(file).newestKeyId(), "no key file");
+        assertThat(withoutKey.err()).contains(ArchiveKeys.load(file).newestKeyId(), "no key file", "--key-file");
     }
 
     @Test

@@ -89,7 +89,10 @@ class RestoreTest {
             site.awaitArchived();
             site.wipeAll();
 
-            site.restoreAll(Optional.of(time)).promote("--take-over");
+            site.restoreAll(Optional.of(time)).awaitRestores("ready");
+            await().untilAsserted(() ->
+                    assertThat(site.run("backup", "status").out()).contains("is being restored", "--admin"));
+            site.promote("--take-over");
 
             assertThat(read(client, "orders")).isEqualTo(orders);
             assertThat(site.succeed("user", "list").out()).doesNotContain("revoked");

@@ -11,6 +11,7 @@ import io.argosy.client.ClusterDescription.Group;
 import io.argosy.proto.v1.BackupGap;
 import io.argosy.proto.v1.BackupInfo;
 import io.argosy.proto.v1.DescribeReplicaResponse;
+import io.argosy.proto.v1.RestoreState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -129,7 +130,12 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                         .filter(DescribeBackup::isLeader)
                         .findFirst()
                         .orElse(first);
-        return new Row(group.name(), replica.getBackup(), isLeader(replica));
+        BackupInfo.Builder backup = replica.getBackup().toBuilder();
+        if (replica.hasRestore() && replica.getRestore().getState() != RestoreState.RESTORE_STATE_PROMOTED) {
+            backup.setProblem("this broker group is being restored or is a standby, and writes no backup until it is"
+                    + " promoted; 'argosy backup status --admin HOST:PORT' shows its progress");
+        }
+        return new Row(group.name(), backup.build(), isLeader(replica));
     }
 
     private static boolean isLeader(DescribeReplicaResponse replica) {
