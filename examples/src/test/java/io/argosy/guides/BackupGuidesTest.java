@@ -37,7 +37,7 @@ final class BackupGuidesTest {
 
     /** Matches what differs between runs in a page's output: an ellipsis, a time, a UUID, a duration or a size. */
     private static final Pattern VARIABLE =
-            Pattern.compile("\\.\\.\\.|\\d{4}-[\\d-]+T[\\d:.]+Z|\\p{XDigit}{8}-[\\p{XDigit}-]{27}|\\b\\d+(s| KiB)\\b");
+            Pattern.compile("\\.\\.\\.|\\d{4}-[\\d-]+T[\\d:.]+Z|\\p{XDigit}{8}-[\\p{XDigit}-]{27}|\\b\\d+(s|KiB)\\b");
 
     private static final Pattern BODY = Pattern.compile("\"body\":\"([^\"]*)\"");
 
