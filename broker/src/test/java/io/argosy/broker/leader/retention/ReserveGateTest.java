@@ -8,19 +8,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.leader.consume.Consumers;
 import io.argosy.broker.state.command.ConfigureTopic;
-import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
-import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.command.TopicReserve;
-import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,19 +40,7 @@ class ReserveGateTest {
     void start() {
         leader.machine.onApplied(gate::applied);
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.RESERVES.level()));
-        create("ledger", REFUSE, RESERVE);
-    }
-
-    private void create(String name, FullLogPolicy whenFull, long reserve) {
-        leader.commit(new CreateTopic(
-                leader.nowMillis.get(),
-                name,
-                1,
-                Duration.ofDays(3),
-                whenFull,
-                TopicType.NORMAL,
-                0,
-                Optional.of(TopicReserve.unchecked(reserve))));
+        ReservedTopics.create(leader, "ledger", REFUSE, RESERVE);
     }
 
     private void reserve(String name, long bytes) {
@@ -93,7 +77,7 @@ class ReserveGateTest {
 
     @Test
     void aStalledGroupStopsOnlyItsTopicWithoutWaitingForACheckUntilItReads() {
-        create("clicks", DELETE_OLDEST, RESERVE);
+        ReservedTopics.create(leader, "clicks", DELETE_OLDEST, RESERVE);
         read("ledger", 0);
 
         assertThat(send("ledger", 100)).isEqualTo(10);
@@ -172,8 +156,8 @@ class ReserveGateTest {
 
     @Test
     void aBlockedLogRejectsTheBlockerThenTopicsWithoutAReserveThenAll() {
-        create("blocker", REFUSE, 0);
-        create("clicks", DELETE_OLDEST, 0);
+        ReservedTopics.create(leader, "blocker", REFUSE, 0);
+        ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         read("blocker", 0);
         send("blocker", 1);
 

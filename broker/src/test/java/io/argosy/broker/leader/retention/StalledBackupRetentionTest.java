@@ -7,19 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.argosy.broker.LeaderUnderTest;
 import io.argosy.broker.leader.consume.Consumers;
 import io.argosy.broker.state.command.ConfigureBackup;
-import io.argosy.broker.state.command.CreateTopic;
-import io.argosy.broker.state.command.FullLogPolicy;
 import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
-import io.argosy.broker.state.command.TopicReserve;
-import io.argosy.broker.state.command.TopicType;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.broker.state.topic.TopicView;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -47,22 +42,10 @@ final class StalledBackupRetentionTest {
     void createTopicsAndEnableTheBackup() {
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         leader.commit(new ConfigureBackup(leader.nowMillis.get(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
-        create("clicks", DELETE_OLDEST, 0);
-        create("ledger", REFUSE, 0);
-        create("payments", DELETE_OLDEST, 9 * PERCENT);
+        ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
+        ReservedTopics.create(leader, "ledger", REFUSE, 0);
+        ReservedTopics.create(leader, "payments", DELETE_OLDEST, 9 * PERCENT);
         leader.commit(Consumers.read("stopped", topic("ledger").topicId(), 0, 0));
-    }
-
-    private void create(String name, FullLogPolicy whenFull, long reserve) {
-        leader.commit(new CreateTopic(
-                leader.nowMillis.get(),
-                name,
-                1,
-                Duration.ofDays(3),
-                whenFull,
-                TopicType.NORMAL,
-                0,
-                Optional.of(TopicReserve.unchecked(reserve))));
     }
 
     private TopicView topic(String name) {
